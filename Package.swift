@@ -462,7 +462,7 @@ let products = layer(
             StarlingHTTP StarlingBrowserPeers StarlingJSONRPC StarlingEthRPC StarlingTraceRPC StarlingEngineAPI \
             StarlingDevChain StarlingMonitoring NodeRPC StarlingChain
             """),
-        module("StarlingTesting", "Faults Links StarlingLab Simulator Trials Scenarios StarlingP2P"),
+        module("StarlingTesting", "Faults Links StarlingLab Simulator Trials StarlingP2P"),
         module("Starling", "CommandSupport Commands StarlingP2P StarlingChain StarlingRPC StarlingTesting"),
     ])
 

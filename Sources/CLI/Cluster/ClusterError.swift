@@ -4,7 +4,7 @@ import Foundation
 
 /// The reason why a cluster can't be started, or why a command failed. The description is a sentence that says what
 /// to do.
-public enum ClusterError: Error, CustomStringConvertible {
+package enum ClusterError: Error, CustomStringConvertible {
     /// A directory or file can't be used. In all cases with a single string, except `spawn` and `allEnded`, that string
     /// is the whole description.
     case folder(String)
@@ -42,7 +42,7 @@ public enum ClusterError: Error, CustomStringConvertible {
     case control(String)
 
     /// The reason why a port can't be opened: nil if it is in use, otherwise the system's error message.
-    public struct FreePortRefusal: Sendable {
+    package struct FreePortRefusal: Sendable {
         let reason: String?
     }
 
@@ -58,7 +58,7 @@ public enum ClusterError: Error, CustomStringConvertible {
             FreePortRefusal(reason: reason), port, node: node, side: side.rawValue, option: side.option)
     }
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .folder(let text), .ports(let text), .topology(let text), .options(let text), .control(let text): text
         case .inUse(let folder):

@@ -1,20 +1,20 @@
-public import Primitives
+package import Primitives
 
 /// The rules of blob gas in headers (EIP-4844), with the parameters of each fork (EIP-7691, EIP-7892, EIP-7918).
-public enum BlobGas {
+package enum BlobGas {
     /// `BLOB_BASE_COST` of EIP-7918: a blob's reserve price, in units of execution gas.
     private static let baseCost: UInt64 = 8_192
 
     /// The price of a unit of blob gas in a block, in wei; nil before Cancun, if the genesis file has no schedule for the
     /// fork, or if the price has more than 256 bits.
-    public static func price(of header: Header, config: ChainConfig) -> UInt256? {
+    package static func price(of header: Header, config: ChainConfig) -> UInt256? {
         header.excessBlobGas.flatMap { price(excess: $0, at: header.timestamp, config: config) }
     }
 
     /// The price in a block with this excess blob gas, in wei; nil as for `price(of:config:)`.
     ///
     /// - Parameter time: the timestamp of the block.
-    public static func price(excess: UInt64, at time: UInt64, config: ChainConfig) -> UInt256? {
+    package static func price(excess: UInt64, at time: UInt64, config: ChainConfig) -> UInt256? {
         guard let parameters = parameters(at: time, config: config) else { return nil }
         return config.zeroBaseFee ? .zero : price(excess, parameters)
     }
@@ -22,7 +22,7 @@ public enum BlobGas {
     /// The price of a unit of blob gas in the block after `parent`, in wei; nil as for `price(of:config:)`.
     ///
     /// - Parameter time: the timestamp of the block.
-    public static func nextPrice(parent: Header, time: UInt64, config: ChainConfig) -> UInt256? {
+    package static func nextPrice(parent: Header, time: UInt64, config: ChainConfig) -> UInt256? {
         guard let excess = nextExcess(parent: parent, time: time, config: config) else { return nil }
         return price(excess: excess, at: time, config: config)
     }
@@ -30,7 +30,7 @@ public enum BlobGas {
     /// The excess blob gas of the block after `parent`; nil if the genesis file has no schedule for the fork.
     ///
     /// - Parameter time: the timestamp of the block.
-    public static func nextExcess(parent: Header, time: UInt64, config: ChainConfig) -> UInt64? {
+    package static func nextExcess(parent: Header, time: UInt64, config: ChainConfig) -> UInt64? {
         guard let parameters = parameters(at: time, config: config), parameters.max > 0,
             parameters.target <= parameters.max
         else { return nil }
@@ -49,7 +49,7 @@ public enum BlobGas {
     }
 
     /// The parameters that are in force at a time; nil before Cancun, or if the genesis file doesn't have them.
-    public static func parameters(at time: UInt64, config: ChainConfig) -> BlobParameters? {
+    package static func parameters(at time: UInt64, config: ChainConfig) -> BlobParameters? {
         for (name, start) in schedule.reversed() where start(config).map({ $0 <= time }) ?? false {
             if let parameters = config.blobSchedule[name] { return parameters }
         }

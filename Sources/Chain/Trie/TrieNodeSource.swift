@@ -1,8 +1,8 @@
 import EthCrypto
-public import Primitives
+package import Primitives
 
 /// The source from which a trie reads nodes that it doesn't have in memory: a database, or the nodes of a proof.
-public protocol TrieNodeSource: Sendable {
+package protocol TrieNodeSource: Sendable {
     /// The encoding of the node with this Keccak-256 hash; nil if the source doesn't have it.
     ///
     /// - Parameter path: the node's position in the trie, for a source that stores nodes by path.
@@ -11,17 +11,17 @@ public protocol TrieNodeSource: Sendable {
 }
 
 /// The position of a node in a trie: the nibbles on the way from the root to it.
-public struct TriePath: Hashable, Sendable {
+package struct TriePath: Hashable, Sendable {
     /// A key that leads to the node, two nibbles per byte. Only its first `count` nibbles determine the position.
-    public let key: [UInt8]
+    package let key: [UInt8]
     /// The number of nibbles above the node.
-    public let count: Int
+    package let count: Int
 
     /// The position at `count` nibbles of a key.
-    public init(_ key: [UInt8], count: Int) { (self.key, self.count) = (key, count) }
+    package init(_ key: [UInt8], count: Int) { (self.key, self.count) = (key, count) }
 
     /// The position at the end of these nibbles.
-    public init(nibbles: some Collection<UInt8>) {
+    package init(nibbles: some Collection<UInt8>) {
         var key: [UInt8] = []
         key.reserveCapacity(nibbles.count / 2 + 1)
         for (index, nibble) in nibbles.enumerated() {
@@ -31,7 +31,7 @@ public struct TriePath: Hashable, Sendable {
     }
 
     /// The nibbles, one a byte.
-    public var nibbles: [UInt8] {
+    package var nibbles: [UInt8] {
         [UInt8](unsafeUninitializedCapacity: count) { nibbles, initialized in
             key.withUnsafeBufferPointer { key in
                 for index in 0..<count {
@@ -55,26 +55,26 @@ public struct TriePath: Hashable, Sendable {
 }
 
 /// Nodes in memory by their hashes: the source of a trie that begins empty, and of a proof.
-public struct NodeSet: TrieNodeSource {
+package struct NodeSet: TrieNodeSource {
     private var nodes: [Hash32: [UInt8]] = [:]
 
-    public init() {}
+    package init() {}
 
     /// The set of these encodings. Their hashes are computed here, so a peer can't substitute one node for another.
     ///
     /// - Complexity: O(bytes).
-    public init(_ encodings: some Collection<[UInt8]>) {
+    package init(_ encodings: some Collection<[UInt8]>) {
         nodes.reserveCapacity(encodings.count)
         for (hash, encoding) in zip(Keccak256.hashes(of: encodings), encodings) { nodes[hash] = encoding }
     }
 
     /// The number of nodes.
-    public var count: Int { nodes.count }
+    package var count: Int { nodes.count }
 
     /// Adds the nodes returned by `MerkleTrie.commit()`, whose hashes are not checked.
-    public mutating func insert(_ added: some Sequence<(hash: Hash32, encoding: [UInt8])>) {
+    package mutating func insert(_ added: some Sequence<(hash: Hash32, encoding: [UInt8])>) {
         for node in added { nodes[node.hash] = node.encoding }
     }
 
-    public func node(_ hash: Hash32, at path: TriePath) -> [UInt8]? { nodes[hash] }
+    package func node(_ hash: Hash32, at path: TriePath) -> [UInt8]? { nodes[hash] }
 }

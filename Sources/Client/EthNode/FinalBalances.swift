@@ -1,16 +1,16 @@
 import Chain
 import Execution
-public import KeyValue
-public import Primitives
+package import KeyValue
+package import Primitives
 import Storage
 
 /// Reads the account balances that peer admission uses as stakes.
-public enum FinalBalances {
+package enum FinalBalances {
     /// On a chain that has declared no block final, the block this far below the head counts as final.
     private static let confirmations: UInt64 = 16
 
     /// Reads balances in the newest final block that the node has executed. Use it as `AdmissionOptions.stakes`.
-    @Sendable public static func read(_ accounts: [Address], in store: any KeyValueStore) -> [Address: UInt256]? {
+    @Sendable package static func read(_ accounts: [Address], in store: any KeyValueStore) -> [Address: UInt256]? {
         try? balances(of: accounts, ChainStore(store))
     }
 

@@ -3,12 +3,12 @@ package import EthNode
 package import NodeCore
 import NodeRecord
 import Primitives
-public import SansIO
-public import StarlingRuntime
+package import SansIO
+package import StarlingRuntime
 package import Storage
 
 /// Periodically checks whether a node has stalled, and returns a warning for each cause, repeated every five minutes.
-public struct StandstillWatch: Sendable {
+package struct StandstillWatch: Sendable {
     private static let interval = Duration.seconds(5)
 
     private var diagnosis = Standstill()
@@ -18,14 +18,14 @@ public struct StandstillWatch: Sendable {
     private var signers: (head: Hash32, value: Standstill.Signers)?
 
     /// Creates a watch without earlier observations.
-    public init() {}
+    package init() {}
 
     /// Creates a watch for a simulated node, which has no service.
     package init(store: ChainStore, configuration: EthConfiguration) { rules = (store, configuration) }
 
     /// The warnings of a running node, until it stops or the reading task is cancelled. The stream keeps the newest
     /// 64 warnings for a slow reader.
-    public static func warnings(of service: NodeService) -> AsyncStream<String> {
+    package static func warnings(of service: NodeService) -> AsyncStream<String> {
         let (stream, continuation) = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingNewest(64))
         let checking = Task {
             var watch = StandstillWatch()
@@ -46,7 +46,7 @@ public struct StandstillWatch: Sendable {
     ///
     /// - Parameter now: the time on a monotonic clock.
     /// - Throws: `notRunning` before `start` and after `stop`.
-    public mutating func look(at service: NodeService, now: Instant) async throws(NodeServiceError) -> [String] {
+    package mutating func look(at service: NodeService, now: Instant) async throws(NodeServiceError) -> [String] {
         let node = try await service.snapshot
         guard node.sockets.listening != nil else { throw .notRunning }
         if rules == nil, node.chain != nil { rules = try await service.chain { ($0.chainStore, $0.configuration) } }

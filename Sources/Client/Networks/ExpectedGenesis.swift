@@ -1,19 +1,19 @@
-public import Chain
+package import Chain
 import Foundation
-public import Primitives
+package import Primitives
 
 /// The expected hash, state root and fork ids of a genesis: `expected.json` next to a committed `genesis.json`.
-public struct ExpectedGenesis: Hashable, Sendable {
+package struct ExpectedGenesis: Hashable, Sendable {
     /// A fork id and the first block number and time (seconds since the Unix epoch) at which it applies.
-    public struct Entry: Hashable, Sendable {
+    package struct Entry: Hashable, Sendable {
         /// The first block number at which it applies.
-        public var number: UInt64
+        package var number: UInt64
         /// The first time at which it applies, in seconds since the Unix epoch.
-        public var time: UInt64
+        package var time: UInt64
         /// The fork id (EIP-2124).
-        public var forkID: ForkID
+        package var forkID: ForkID
 
-        public init(number: UInt64, time: UInt64, forkID: ForkID) {
+        package init(number: UInt64, time: UInt64, forkID: ForkID) {
             self.number = number
             self.time = time
             self.forkID = forkID
@@ -21,14 +21,14 @@ public struct ExpectedGenesis: Hashable, Sendable {
     }
 
     /// The hash of the genesis block.
-    public var hash: Hash32
+    package var hash: Hash32
     /// The root of the genesis state.
-    public var stateRoot: Hash32
+    package var stateRoot: Hash32
     /// All fork ids, from genesis on.
-    public var forkIDs: [Entry]
+    package var forkIDs: [Entry]
 
     /// Computes the expected values from a genesis and its state root.
-    public init(genesis: Genesis, stateRoot: Hash32) {
+    package init(genesis: Genesis, stateRoot: Hash32) {
         let header = genesis.header(stateRoot: stateRoot)
         hash = header.hash
         self.stateRoot = stateRoot
@@ -40,7 +40,7 @@ public struct ExpectedGenesis: Hashable, Sendable {
     ///
     /// - Parameter path: the name of the file in errors.
     /// - Throws: `expectation`.
-    public static func parse(_ json: [UInt8], file path: String) throws(NetworkError) -> ExpectedGenesis {
+    package static func parse(_ json: [UInt8], file path: String) throws(NetworkError) -> ExpectedGenesis {
         guard let record = try? JSONDecoder().decode(Record.self, from: Data(json)) else {
             throw .expectation(file: path, key: "the document")
         }
@@ -76,7 +76,7 @@ public struct ExpectedGenesis: Hashable, Sendable {
     }
 
     /// The content of the file, as JSON.
-    public var json: String {
+    package var json: String {
         let entries = forkIDs.map { entry in
             "    {\"number\": \(entry.number), \"time\": \(entry.time), "
                 + "\"hash\": \"0x\(ForkID(hash: entry.forkID.hash, next: 0))\", \"next\": \(entry.forkID.next)}"

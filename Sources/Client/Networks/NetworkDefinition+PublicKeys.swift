@@ -20,7 +20,7 @@ extension NetworkDefinition {
     package static let publicSignersWarning: String = "the validator keys of this network are public"
 
     /// Whether the private key of a signer of the genesis is public: one of `DevAccounts`, or of anvil's accounts.
-    public var hasPublicSigners: Bool {
+    package var hasPublicSigners: Bool {
         if let bft = genesis.header(stateRoot: .zero).bft { return bft.validators.contains(where: Self.isPublic) }
         guard genesis.config.clique != nil else { return false }
         // Vanity, signers, seal (EIP-225).
@@ -32,5 +32,5 @@ extension NetworkDefinition {
 
     /// The default address on which a node of the network listens for peers: only loopback if the signers' keys are
     /// public, because anyone who reaches such a node can rewrite its chain.
-    public var listenAddress: String { hasPublicSigners ? "127.0.0.1" : "::" }
+    package var listenAddress: String { hasPublicSigners ? "127.0.0.1" : "::" }
 }

@@ -1,28 +1,28 @@
-public import Chain
-public import NodeLists
-public import NodeRecord
-public import Primitives
+package import Chain
+package import NodeLists
+package import NodeRecord
+package import Primitives
 
 /// A network to join: its genesis, bootnodes and node lists.
-public struct NetworkDefinition: Hashable, Sendable {
+package struct NetworkDefinition: Hashable, Sendable {
     /// The network's name: `devnet`, or the name of its genesis file or directory.
-    public var name: String
+    package var name: String
     /// The genesis block and its accounts.
-    public var genesis: Genesis
+    package var genesis: Genesis
     /// The nodes to contact first.
-    public var bootnodes: [EnodeURL]
+    package var bootnodes: [EnodeURL]
     /// The bootnodes' node records. Unlike an enode URL, a record can have both an IPv4 and an IPv6 address.
     var records: [NodeRecord] = []
     /// The network's DNS node lists (EIP-1459).
-    public var nodeLists: [NodeListURL] = []
+    package var nodeLists: [NodeListURL] = []
     /// The network id in eth's Status message; by default the chain id.
-    public var networkID: UInt64
+    package var networkID: UInt64
     /// The expected hashes and fork ids, if the network has an `expected.json`.
-    public var expected: ExpectedGenesis?
+    package var expected: ExpectedGenesis?
     /// Warnings about the genesis file, and reports of overridden forks, one sentence each.
-    public var notes: [String] = []
+    package var notes: [String] = []
 
-    public init(
+    package init(
         name: String, genesis: Genesis, bootnodes: [EnodeURL] = [], networkID: UInt64? = nil,
         expected: ExpectedGenesis? = nil
     ) {
@@ -36,19 +36,19 @@ public struct NetworkDefinition: Hashable, Sendable {
     /// A local test network sealed by `signers`. Equal arguments give the same genesis.
     ///
     /// - Parameter period: seconds between blocks.
-    public static func devnet(
+    package static func devnet(
         signers: [Address] = [DevAccounts.signer(0)], period: UInt64 = 2
     ) -> NetworkDefinition {
         NetworkDefinition(name: "devnet", genesis: .devnet(signers: signers, period: period))
     }
 
     /// The genesis as go-ethereum's genesis.json.
-    public var genesisJSON: String { GenesisFile.json(genesis) }
+    package var genesisJSON: String { GenesisFile.json(genesis) }
 
     /// Compares the genesis block and the fork ids with `expected`, if there is one.
     ///
     /// - Throws: `mismatch` if they differ: the files of the network don't belong together.
-    public func check(_ block: Block) throws(NetworkError) {
+    package func check(_ block: Block) throws(NetworkError) {
         guard let expected, expected != ExpectedGenesis(genesis: genesis, stateRoot: block.header.stateRoot) else {
             return
         }
@@ -63,7 +63,7 @@ public struct NetworkDefinition: Hashable, Sendable {
     /// executable's directory. A path names a genesis.json, or a directory that contains one.
     ///
     /// - Throws: `unknown`, or the error of one of the files.
-    public static func named(_ name: String) throws(NetworkError) -> NetworkDefinition {
+    package static func named(_ name: String) throws(NetworkError) -> NetworkDefinition {
         if name == "devnet" { return .devnet() }
         return try NetworkFolder.find(name).load()
     }

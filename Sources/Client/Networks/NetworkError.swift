@@ -1,7 +1,7 @@
-public import Primitives
+package import Primitives
 
 /// Why a network can't be used; `description` is one sentence for the user who named it.
-public enum NetworkError: Error, Hashable, Sendable, CustomStringConvertible {
+package enum NetworkError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The name is neither a known network nor a file; `searched` lists the directories in which it was looked up.
     case unknown(name: String, searched: [String])
     /// The genesis file is invalid, or a file can't be read.
@@ -13,7 +13,7 @@ public enum NetworkError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A value of `expected.json` is missing or malformed.
     case expectation(file: String, key: String)
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .unknown(let name, let searched):
             "\(name): there is no such file, and no network of this name"

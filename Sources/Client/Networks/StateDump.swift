@@ -1,31 +1,31 @@
-public import Chain
+package import Chain
 import EthCrypto
 import JSONText
-public import Primitives
+package import Primitives
 import RLP
 
 /// A state dump from `geth dump` (core/state/dump.go): the root followed by one account per line, or a single object
 /// with `--iterative=false`.
-public struct StateDump: Sendable {
+package struct StateDump: Sendable {
     /// An account with its code and storage.
-    public struct Entry: Sendable {
+    package struct Entry: Sendable {
         /// The Keccak-256 hash of the address. A dump may lack the address itself.
-        public let hash: Hash32
+        package let hash: Hash32
         /// Nonce and balance.
-        public let account: Account
+        package let account: Account
         /// The code; empty for none.
-        public let code: [UInt8]
+        package let code: [UInt8]
         /// The nonzero slots, sorted by hash, with their values RLP-encoded as in the storage trie.
-        public let slots: [(hash: Hash32, value: [UInt8])]
+        package let slots: [(hash: Hash32, value: [UInt8])]
     }
 
     /// The accounts by ascending hash.
-    public let accounts: [Entry]
+    package let accounts: [Entry]
 
     /// Parses the text of a dump.
     ///
     /// - Parameter file: the name of the file in errors.
-    public init(_ json: [UInt8], file: String) throws(GenesisFileError) {
+    package init(_ json: [UInt8], file: String) throws(GenesisFileError) {
         let source = GenesisSource(file: file, text: json)
         var reader: JSONReader = JSONReader(file: json, options: GenesisSource.options)
         func next() throws(GenesisFileError) -> GenesisField {

@@ -1,22 +1,22 @@
-public import Chain
-public import ConsensusPort
+package import Chain
+package import ConsensusPort
 import EthCrypto
-public import Execution
+package import Execution
 import Primitives
 import RLP
-public import Storage
+package import Storage
 import Trie
 
 /// Builds blocks from the drafts of a consensus. It neither seals nor stores them.
-public struct BlockBuilder: Sendable {
+package struct BlockBuilder: Sendable {
     /// The store with the parent and its state.
-    public let chain: ChainStore
+    package let chain: ChainStore
     /// The chain's config.
-    public let config: ChainConfig
+    package let config: ChainConfig
     /// The executor of transactions.
-    public let executor: any BlockExecutor
+    package let executor: any BlockExecutor
     /// The gas limit that blocks approach, as far as the rules allow.
-    public var targetGasLimit: UInt64
+    package var targetGasLimit: UInt64
     /// Whether a parent's gas limit above `targetGasLimit` is kept.
     private var keepsHigherLimit: Bool = false
     package static let defaultGasLimit: UInt64 = 30_000_000
@@ -31,14 +31,14 @@ public struct BlockBuilder: Sendable {
     package var isCancelled: @Sendable () -> Bool = { false }
 
     /// The maximum size of all transactions in a block, in bytes. Drafts may only lower it.
-    public static let maxTransactionBytes = BlockLimits.maxBuiltTransactionBytes
+    package static let maxTransactionBytes = BlockLimits.maxBuiltTransactionBytes
 
     /// The maximum number of executor failures per block. After that, the block is finished without further
     /// transactions.
     private static let maxFailures = 16
 
     /// Creates a builder for a chain.
-    public init(
+    package init(
         chain: ChainStore, config: ChainConfig, executor: any BlockExecutor,
         targetGasLimit: UInt64 = 30_000_000
     ) {
@@ -64,7 +64,7 @@ public struct BlockBuilder: Sendable {
     ///   - transactions: by descending profit, each sender's by ascending nonce. `draft.transactions` overrides them.
     /// - Throws: `nothingToSeal` if no transaction could be executed and the draft doesn't allow an empty block.
     /// - Complexity: executes every transaction at most once.
-    public func build(
+    package func build(
         on parent: ChainHead, transactions: [RecoveredTransaction], draft: BlockDraft
     ) throws(BuildError) -> BuiltBlock {
         var budget = BuildBudget(executor, time: transactionTime, fillTime: draft.maxExecutionTime)

@@ -2,20 +2,20 @@ import Chain
 import ConsensusPort
 import KeyValue
 import Primitives
-public import SansIO
+package import SansIO
 import Storage
 
 /// The range of the trusted chain that may join the local chain. The *trusted chain* consists of a block from a trusted
 /// source, such as a checkpoint or a consensus client, and its ancestors.
-public struct TrustedStretch: Hashable, Sendable {
+package struct TrustedStretch: Hashable, Sendable {
     /// The number of the lowest block that the local chain lacked when the trusted chain was found.
-    public var low: UInt64
+    package var low: UInt64
     /// The number of the highest block that may join now.
-    public var last: UInt64
+    package var last: UInt64
     /// The number of the trusted block itself.
-    public var top: UInt64
+    package var top: UInt64
 
-    public init(low: UInt64, last: UInt64, top: UInt64) { (self.low, self.last, self.top) = (low, last, top) }
+    package init(low: UInt64, last: UInt64, top: UInt64) { (self.low, self.last, self.top) = (low, last, top) }
 }
 
 // Blocks of the trusted chain are stored before they join the local chain: always their headers, and their bodies if
@@ -33,7 +33,7 @@ extension ChainImporter {
     /// head.
     ///
     /// - Complexity: O(blocks): about 1,024 at most, unless more must leave the chain.
-    public func follow(_ stretch: TrustedStretch, now: Instant) -> ImportOutcome {
+    package func follow(_ stretch: TrustedStretch, now: Instant) -> ImportOutcome {
         var outcome = ImportOutcome()
         var number = stretch.low
         do throws(ImportError.Reason) {

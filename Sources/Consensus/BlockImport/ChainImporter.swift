@@ -1,10 +1,10 @@
-public import Chain
-public import ConsensusPort
-public import Execution
+package import Chain
+package import ConsensusPort
+package import Execution
 package import KeyValue
-public import Primitives
-public import SansIO
-public import Storage
+package import Primitives
+package import SansIO
+package import Storage
 
 /// Verifies blocks, executes them and adds them to the store, with one atomic batch per block.
 ///
@@ -19,18 +19,18 @@ public import Storage
 /// The state may also be behind the head, because it was downloaded or because there is no executor. A block whose
 /// parent's state is missing is then stored unexecuted, and `advanceState` moves the state along the chain. Once the
 /// state has reached the head, blocks are executed on import again.
-public struct ChainImporter: Sendable {
+package struct ChainImporter: Sendable {
     /// The store that blocks are added to.
-    public let chain: ChainStore
+    package let chain: ChainStore
     /// The chain's config.
-    public let config: ChainConfig
+    package let config: ChainConfig
     /// The rules for headers.
-    public let rules: any ConsensusRules
+    package let rules: any ConsensusRules
     /// The executor of transactions; nil if blocks are kept without executing them. Then their bodies are checked, but
     /// not their state and receipts, which aren't stored.
-    public let executor: (any BlockExecutor)?
+    package let executor: (any BlockExecutor)?
     /// The consensus engine's input to fork choice: its `ChainPort.forkChoice`.
-    public var forkChoice = ForkChoice()
+    package var forkChoice = ForkChoice()
     /// Whether the chain may move to a branch that forks below the state history. Set it where a trusted source decides on the chain.
     package var mayLeaveState: Bool = false
     /// How the state reaches such a branch.
@@ -47,7 +47,7 @@ public struct ChainImporter: Sendable {
     /// Creates an importer.
     ///
     /// - Parameter chain: a store that has at least the genesis block.
-    public init(
+    package init(
         chain: ChainStore, config: ChainConfig, rules: any ConsensusRules, executor: (any BlockExecutor)?
     ) {
         self.chain = chain
@@ -70,7 +70,7 @@ public struct ChainImporter: Sendable {
     ///
     /// - Parameter durable: whether the last block must survive a power failure once the call has returned. A node
     ///   sets this for its own blocks.
-    public func importBlocks(
+    package func importBlocks(
         _ blocks: [Block], known: ImportKnowledge = ImportKnowledge(), durable: Bool = false, now: Instant
     ) -> ImportOutcome {
         var run = ImportRun(importer: self, known: known, now: now)
@@ -107,7 +107,7 @@ public struct ChainImporter: Sendable {
     /// Adds a block whose source is trusted, without making it the head.
     ///
     /// - Returns: as `importBlocks`.
-    public func insert(_ block: Block, known: ImportKnowledge, now: Instant) -> ImportOutcome {
+    package func insert(_ block: Block, known: ImportKnowledge, now: Instant) -> ImportOutcome {
         var importer = ChainImporter(chain: chain, config: config, rules: rules.forTrustedSource, executor: executor)
         (importer.mayLeaveState, importer.maxCachedState) = (mayLeaveState, maxCachedState)
         let lead = Result { () throws(StateError) -> Bool in
@@ -128,7 +128,7 @@ public struct ChainImporter: Sendable {
     ///
     /// - Returns: as `importBlocks`; the failure is `finalized` if a finalized block would leave the canonical chain, and
     ///   `stateNotKept` if the change needs a state or body that is pruned. After a failure, nothing has changed.
-    public func setHead(_ hash: Hash32, now: Instant) -> ImportOutcome { setHead(hash, pendingDiff: nil, now: now) }
+    package func setHead(_ hash: Hash32, now: Instant) -> ImportOutcome { setHead(hash, pendingDiff: nil, now: now) }
 
     func setHead(_ hash: Hash32, pendingDiff: PendingDiff?, checksRewind: Bool = true, now: Instant) -> ImportOutcome {
         var known: ImportKnowledge = ImportKnowledge()
@@ -148,12 +148,12 @@ public struct ChainImporter: Sendable {
     /// If a reorganization has removed the state's block, the state first returns to the common ancestor.
     ///
     /// - Returns: the progress, and why the call ended. Call again if the reason is `limit`.
-    public func advanceState(now: Instant) -> StateAdvance { StateRun(importer: self, now: now).run() }
+    package func advanceState(now: Instant) -> StateAdvance { StateRun(importer: self, now: now).run() }
 
     /// Declares a canonical block safe or finalized. This has no effect if a newer block was declared before.
     ///
     /// - Throws: `unknownParent` if the block isn't canonical.
-    public func declare(_ finality: Finality, _ hash: Hash32) throws(ImportError.Reason) {
+    package func declare(_ finality: Finality, _ hash: Hash32) throws(ImportError.Reason) {
         do throws(StorageError) {
             if try chain.isCanonical(hash), let number = try chain.number(of: hash) {
                 if let last = try chain.newest(finality), last.number >= number { return }
@@ -171,7 +171,7 @@ public struct ChainImporter: Sendable {
     /// stored.
     ///
     /// - Throws: the reason why the block couldn't be imported.
-    public func judge(_ block: Block, known: ImportKnowledge) throws(ImportError.Reason) -> BlockExecution {
+    package func judge(_ block: Block, known: ImportKnowledge) throws(ImportError.Reason) -> BlockExecution {
         let header = block.header
         let parent: ChainHead?
         do throws(StorageError) { parent = try chain.head(header.parentHash) } catch { throw .storage(error) }

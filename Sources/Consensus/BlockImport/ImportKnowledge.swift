@@ -1,17 +1,17 @@
-public import ConsensusPort
-public import Primitives
+package import ConsensusPort
+package import Primitives
 
 /// Results of earlier work on blocks, so that the import doesn't repeat it. The importer trusts them.
-public struct ImportKnowledge: Sendable {
+package struct ImportKnowledge: Sendable {
     /// Whether the bodies were checked by `BodyRules`.
-    public var hasCheckedBodies = false
+    package var hasCheckedBodies = false
     /// The results of verifying headers, by block hash.
-    public var headers: [Hash32: VerifiedHeader] = [:]
+    package var headers: [Hash32: VerifiedHeader] = [:]
     /// The results of executing blocks that weren't stored.
-    public var executions: [BlockExecution] = []
+    package var executions: [BlockExecution] = []
     /// The senders of transactions by transaction hash, for instance from a pool. Each saves a signature recovery,
     /// about 40 microseconds.
-    public var senders: [Hash32: Address] = [:]
+    package var senders: [Hash32: Address] = [:]
     /// The access lists that came with blocks, by block hash. They only guide the prefetcher, so they may be wrong.
     var accessLists: [Hash32: [UInt8]] = [:]
     /// The state that the last import on a side branch has kept.
@@ -19,10 +19,10 @@ public struct ImportKnowledge: Sendable {
     /// The state changes of a block that an earlier import didn't make the head.
     var pendingDiff: PendingDiff?
 
-    public init() {}
+    package init() {}
 
     /// For blocks whose bodies were checked by `BodyRules`.
-    public static let checkedBodies = {
+    package static let checkedBodies = {
         var known = ImportKnowledge()
         known.hasCheckedBodies = true
         return known

@@ -1,26 +1,26 @@
-public import Chain
-public import ConsensusPort
+package import Chain
+package import ConsensusPort
 package import Primitives
-public import Storage
+package import Storage
 
 /// The result of an import. If a block fails, the blocks before it stay imported.
-public struct ImportOutcome: Sendable {
+package struct ImportOutcome: Sendable {
     /// The blocks that are in the store now, in the given order, including those that the store already had.
-    public var imported: [ChainHead] = []
+    package var imported: [ChainHead] = []
     /// The number of `imported` blocks that the store already had. Their given bodies were not checked.
-    public var knownCount = 0
+    package var knownCount = 0
     /// The new head of the chain; nil if the head is the same.
-    public var newHead: ChainHead?
+    package var newHead: ChainHead?
     /// The number of blocks that left the canonical chain.
-    public var droppedBlocks = 0
+    package var droppedBlocks = 0
     /// The transactions that left the canonical chain with their blocks, without those that another block includes
     /// now, by ascending block number. A pool adds them again. At most `maxDroppedTransactions`.
-    public var droppedTransactions: [Transaction] = []
+    package var droppedTransactions: [Transaction] = []
     /// The transactions of blocks that joined the canonical chain, by ascending block number. A pool removes them.
     /// Once a reorganization has listed `maxDroppedTransactions`, it omits those of further blocks, except the new head's.
-    public var addedTransactions: [Transaction] = []
+    package var addedTransactions: [Transaction] = []
     /// The failure at which the import stopped; nil if all blocks were imported.
-    public var failure: ImportFailure?
+    package var failure: ImportFailure?
     /// The conflict with a final block that has caused the failure.
     package var conflict: FinalityConflict?
     /// The number of the finalized block that has left the chain (`ChainImporter.mayLeaveFinalized`).
@@ -38,20 +38,20 @@ public struct ImportOutcome: Sendable {
     package var changedAccounts: [Address: Account]?
 
     /// The maximum number of `droppedTransactions`. Further ones are lost, which leaves nonce gaps for their senders.
-    public static let maxDroppedTransactions = 65_536
+    package static let maxDroppedTransactions = 65_536
 
     /// Creates the outcome of an import without blocks.
-    public init() {}
+    package init() {}
 }
 
 /// The block at which an import stopped.
-public struct ImportFailure: Error, Hashable, Sendable {
+package struct ImportFailure: Error, Hashable, Sendable {
     /// The index of the block in the given array.
-    public var index: Int
+    package var index: Int
     /// The reason why it was not imported.
-    public var error: ImportError
+    package var error: ImportError
 
-    public init(index: Int, error: ImportError) {
+    package init(index: Int, error: ImportError) {
         self.index = index
         self.error = error
     }

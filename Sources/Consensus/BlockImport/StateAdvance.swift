@@ -1,12 +1,12 @@
-public import Chain
-public import ConsensusPort
-public import Execution
+package import Chain
+package import ConsensusPort
+package import Execution
 import Storage
 
 /// How far a call of `ChainImporter.advanceState` has moved the state.
-public struct StateAdvance: Sendable {
+package struct StateAdvance: Sendable {
     /// Why the call has ended.
-    public enum End: Error, Hashable, Sendable {
+    package enum End: Error, Hashable, Sendable {
         /// The state is that of the chain's head.
         case atHead
         /// The call has reached its work limit: call again.
@@ -21,18 +21,18 @@ public struct StateAdvance: Sendable {
     }
 
     /// Why the call has ended.
-    public internal(set) var end = End.limit
+    package internal(set) var end = End.limit
     /// The block that the state has reached; nil if there is no state.
-    public internal(set) var block: BlockID?
+    package internal(set) var block: BlockID?
     /// The changes to the chain. There are none unless a block has proved invalid: it is then the `failure`, and its
     /// parent is the new head.
-    public internal(set) var outcome = ImportOutcome()
+    package internal(set) var outcome = ImportOutcome()
     /// Whether the state was lost in a reorg, and execution has restarted at genesis.
     package internal(set) var hasRestarted: Bool = false
 }
 
 /// Why a state can't be advanced.
-public enum StateLoss: Hashable, Sendable {
+package enum StateLoss: Hashable, Sendable {
     /// There is no state.
     case absent
     /// The node doesn't execute blocks, and the next block predates access lists (EIP-7928).
@@ -49,7 +49,7 @@ public enum StateLoss: Hashable, Sendable {
 
 extension StateLoss: CustomStringConvertible {
     /// A clause for the user.
-    public var description: String {
+    package var description: String {
         switch self {
         case .absent: "no state is stored"
         case .beforeAccessLists: "the next block has no access list"

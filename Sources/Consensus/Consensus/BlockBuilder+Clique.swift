@@ -1,15 +1,15 @@
-public import BlockImport
-public import Clique
-public import ConsensusPort
-public import EthCrypto
-public import Execution
-public import Storage
+package import BlockImport
+package import Clique
+package import ConsensusPort
+package import EthCrypto
+package import Execution
+package import Storage
 
 extension BlockBuilder {
     /// Builds and seals a block of a Clique chain, for tools that generate a chain without running a node.
     ///
     /// - Throws: the errors of `build(on:transactions:draft:)`.
-    public func build(
+    package func build(
         on parent: ChainHead, transactions: [RecoveredTransaction], plan: CliquePlan, key: PrivateKey
     ) throws(BuildError) -> BuiltBlock {
         var built = try build(on: parent, transactions: transactions, draft: plan.draft)

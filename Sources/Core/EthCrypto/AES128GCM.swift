@@ -3,23 +3,23 @@ import CLibCrypto
 /// AES-128 in Galois/counter mode (NIST SP 800-38D), which encrypts and authenticates the messages of discv5.
 ///
 /// An instance decrypts successive messages without allocating. Use the static functions for one-off messages.
-public struct AES128GCM: Sendable {
+package struct AES128GCM: Sendable {
     private var context = CipherContext(BlockCipher.aes128GCM)
 
     /// Creates a reusable decryptor that isn't tied to a key.
-    public init() {}
+    package init() {}
 
     /// The length of the tag that follows the ciphertext: 16.
-    public static var tagByteCount: Int { 16 }
+    package static var tagByteCount: Int { 16 }
     /// The length of a nonce: 12.
-    public static var nonceByteCount: Int { 12 }
+    package static var nonceByteCount: Int { 12 }
 
     /// Encrypts `plaintext`, and authenticates it together with `data`, which isn't encrypted. The tag follows the
     /// ciphertext.
     ///
     /// A nonce must never be used twice with the same key. Another length than 16 for the key or 12 for the nonce
     /// traps.
-    public static func seal(
+    package static func seal(
         _ plaintext: [UInt8], key: [UInt8], nonce: [UInt8], authenticating data: [UInt8]
     ) -> [UInt8] {
         let context = context(key, nonce)
@@ -44,7 +44,7 @@ public struct AES128GCM: Sendable {
     /// Decrypts the output of `seal`; nil if the tag doesn't authenticate the key, nonce, ciphertext and `data`.
     ///
     /// Another length than 16 for the key or 12 for the nonce traps.
-    public static func open(
+    package static func open(
         _ sealed: some Collection<UInt8>, key: [UInt8], nonce: [UInt8], authenticating data: [UInt8]
     ) -> [UInt8]? {
         var cipher = AES128GCM()
@@ -56,7 +56,7 @@ public struct AES128GCM: Sendable {
     }
 
     /// Decrypts `bytes` in place. Returns false if authentication fails, in which case `bytes` is unspecified.
-    public mutating func open(
+    package mutating func open(
         _ bytes: inout [UInt8], key: [UInt8], nonce: UnsafeRawBufferPointer, authenticating data: UnsafeRawBufferPointer
     ) -> Bool {
         precondition(key.count == 16 && nonce.count == Self.nonceByteCount, "a key has 16 bytes and a nonce 12")

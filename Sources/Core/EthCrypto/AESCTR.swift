@@ -4,13 +4,13 @@ import CLibCrypto
 ///
 /// Encryption and decryption are the same operation. `@unchecked Sendable`: the cipher's state is behind a pointer, but
 /// the struct cannot be copied, so it has exactly one owner at any time.
-public struct AESCTR: ~Copyable, @unchecked Sendable {
+package struct AESCTR: ~Copyable, @unchecked Sendable {
     private let cipher: OpaquePointer
 
     /// The keystream of `key`, 16 bytes (AES-128) or 32 (AES-256), from the counter block `iv`, 16 bytes.
     ///
     /// Keys and counters are derived by this node, never received, so another length traps.
-    public init(key: [UInt8], iv: [UInt8]) {
+    package init(key: [UInt8], iv: [UInt8]) {
         precondition(iv.count == 16, "the counter block of AES has 16 bytes")
         switch key.count {
         case 16: cipher = BlockCipher.encryptor(BlockCipher.aes128CTR, key: key, iv: iv)
@@ -22,7 +22,7 @@ public struct AESCTR: ~Copyable, @unchecked Sendable {
     deinit { EVP_CIPHER_CTX_free(cipher) }
 
     /// XORs `bytes` in place with the next bytes of the keystream.
-    public mutating func apply(_ bytes: UnsafeMutableRawBufferPointer) {
+    package mutating func apply(_ bytes: UnsafeMutableRawBufferPointer) {
         BlockCipher.update(cipher, bytes)
     }
 }

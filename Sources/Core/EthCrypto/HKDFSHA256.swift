@@ -1,13 +1,13 @@
 import Primitives
 
 /// The key derivation HKDF with SHA-256 (RFC 5869).
-public enum HKDFSHA256 {
+package enum HKDFSHA256 {
     /// Derives `count` bytes from a secret. More than 8,160 bytes trap.
     ///
     /// - Parameters:
     ///   - salt: the key of the extraction; it isn't secret.
     ///   - info: what the derived bytes are for.
-    public static func derive(_ secret: [UInt8], salt: [UInt8], info: [UInt8], count: Int) -> [UInt8] {
+    package static func derive(_ secret: [UInt8], salt: [UInt8], info: [UInt8], count: Int) -> [UInt8] {
         precondition(count <= 255 * 32, "HKDF derives at most 255 blocks")
         let key = HMACSHA256.authenticate(key: salt, secret).bytes
         var derived: [UInt8] = []

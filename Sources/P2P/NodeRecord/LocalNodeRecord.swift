@@ -1,12 +1,12 @@
-public import EthCrypto
-public import SansIO
+package import EthCrypto
+package import SansIO
 
 /// The local node's record (ENR). It is re-signed with the next sequence number only when a pair changes.
-public struct LocalNodeRecord: Sendable {
+package struct LocalNodeRecord: Sendable {
     private let key: PrivateKey
     private var draft: NodeRecordDraft
     /// The current record.
-    public private(set) var record: NodeRecord
+    package private(set) var record: NodeRecord
 
     /// Signs the first record.
     ///
@@ -14,7 +14,7 @@ public struct LocalNodeRecord: Sendable {
     ///   first number is above it and at least the Unix time in milliseconds, so that a node which lost its store
     ///   doesn't use a number twice (as in go-ethereum).
     /// - Throws: as `NodeRecordDraft.signed`.
-    public init(
+    package init(
         key: PrivateKey, draft: NodeRecordDraft, previousSeq: UInt64? = nil, now: Instant
     ) throws(NodeRecordError) {
         self.key = key
@@ -25,14 +25,14 @@ public struct LocalNodeRecord: Sendable {
     }
 
     /// The record's sequence number, to be stored for the next start.
-    public var seq: UInt64 { record.seq }
+    package var seq: UInt64 { record.seq }
 
     /// Modifies the pairs, and returns whether a new record was signed. Setting a pair to its current value is not a
     /// change.
     ///
     /// - Throws: as `NodeRecordDraft.signed`; the record is then unchanged.
     @discardableResult
-    public mutating func update(_ change: (inout NodeRecordDraft) -> Void) throws(NodeRecordError) -> Bool {
+    package mutating func update(_ change: (inout NodeRecordDraft) -> Void) throws(NodeRecordError) -> Bool {
         var changed = draft
         change(&changed)
         guard changed != draft else { return false }

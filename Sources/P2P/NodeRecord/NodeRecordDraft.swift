@@ -1,11 +1,11 @@
-public import EthCrypto
-public import Primitives
+package import EthCrypto
+package import Primitives
 import RLP
 
 /// The key-value pairs of an unsigned node record.
 ///
 /// `id` and `secp256k1` are added by `signed`.
-public struct NodeRecordDraft: Sendable, Hashable {
+package struct NodeRecordDraft: Sendable, Hashable {
     struct Pair: Sendable, Hashable {
         let key: [UInt8]
         let value: [UInt8]
@@ -15,15 +15,15 @@ public struct NodeRecordDraft: Sendable, Hashable {
     private(set) var pairs: [Pair] = []
 
     /// Creates an empty draft.
-    public init() {}
+    package init() {}
 
     /// Creates a draft with the pairs of an existing record.
-    public init(_ record: NodeRecord) {
+    package init(_ record: NodeRecord) {
         pairs = record.pairs.map { Pair(key: $0.key, value: $0.value) }
     }
 
     /// Sets the raw RLP item of a key; nil removes the key. The item is checked by `signed`.
-    public mutating func set(_ key: String, rlp value: [UInt8]?) {
+    package mutating func set(_ key: String, rlp value: [UInt8]?) {
         let key = Array(key.utf8)
         let at = pairs.firstIndex { !$0.key.lexicographicallyPrecedes(key) } ?? pairs.count
         if at < pairs.count, pairs[at].key == key { pairs.remove(at: at) }
@@ -31,10 +31,10 @@ public struct NodeRecordDraft: Sendable, Hashable {
     }
 
     /// Sets a byte string; nil removes the key.
-    public mutating func set(_ key: String, bytes: [UInt8]?) { set(key, rlp: bytes.map(Self.item)) }
+    package mutating func set(_ key: String, bytes: [UInt8]?) { set(key, rlp: bytes.map(Self.item)) }
 
     /// Sets an integer; nil removes the key.
-    public mutating func set(_ key: String, integer: UInt64?) {
+    package mutating func set(_ key: String, integer: UInt64?) {
         set(
             key,
             rlp: integer.map { value in
@@ -45,7 +45,7 @@ public struct NodeRecordDraft: Sendable, Hashable {
     }
 
     /// Sets the address of its family (`ip` or `ip6`) and removes that of the other family; nil removes both.
-    public mutating func setAddress(_ ip: IPAddress?) {
+    package mutating func setAddress(_ ip: IPAddress?) {
         let isV4 = ip?.isV4 ?? false
         set(NodeRecord.Key.ip, bytes: isV4 ? ip?.bytes : nil)
         set(NodeRecord.Key.ip6, bytes: isV4 ? nil : ip?.bytes)
@@ -54,7 +54,7 @@ public struct NodeRecordDraft: Sendable, Hashable {
     /// Signs these pairs as a record with sequence number `seq`.
     ///
     /// - Throws: `NodeRecordError.tooLarge`, or `malformed` if a value isn't exactly one RLP item.
-    public func signed(seq: UInt64, by key: PrivateKey) throws(NodeRecordError) -> NodeRecord {
+    package func signed(seq: UInt64, by key: PrivateKey) throws(NodeRecordError) -> NodeRecord {
         for pair in pairs {
             do { try RLPValidator.validate(pair.value[...]) } catch { throw .malformed(error) }
         }

@@ -1,24 +1,24 @@
-public import Primitives
+package import Primitives
 
 /// Which addresses are accepted from another node (go-ethereum's `netutil.CheckRelay`). The rules apply to each address
 /// that comes from a peer: in `Neighbors`, in statements about our own endpoint, in peer exchange.
-public enum RelayRules {
+package enum RelayRules {
     /// Whether `sender` may relay the address `ip`: it must be unicast and not reserved; a loopback address only comes
     /// from a sender on loopback, an address of a local network only from a sender on a local network.
-    public static func mayRelay(_ ip: IPAddress, from sender: IPAddress) -> Bool {
+    package static func mayRelay(_ ip: IPAddress, from sender: IPAddress) -> Bool {
         guard !ip.isUnspecified, !ip.isMulticast, !isSpecial(ip) else { return false }
         if ip.isLoopback { return sender.isLoopback }
         return !ip.isLAN || sender.isLAN
     }
 
     /// Whether datagrams can be sent to this address and port.
-    public static func isUsable(_ ip: IPAddress, port: UInt16) -> Bool {
+    package static func isUsable(_ ip: IPAddress, port: UInt16) -> Bool {
         !ip.isUnspecified && !ip.isMulticast && port != 0
     }
 
     /// Whether `sender` may relay a node's endpoint: `mayRelay`, and a port above 1024, so that peers can't make us
     /// contact other services (go-ethereum's rule for `Neighbors`).
-    public static func mayName(_ ip: IPAddress, port: UInt16, from sender: IPAddress) -> Bool {
+    package static func mayName(_ ip: IPAddress, port: UInt16, from sender: IPAddress) -> Bool {
         port > 1024 && mayRelay(ip, from: sender)
     }
 
@@ -51,7 +51,7 @@ public enum RelayRules {
 
     /// Whether the address is in a subnet that IANA reserves for special purposes, where no node of the internet can
     /// be.
-    public static func isSpecial(_ ip: IPAddress) -> Bool {
+    package static func isSpecial(_ ip: IPAddress) -> Bool {
         let words = words(ip)
         return (ip.isV4 ? specialV4 : specialV6).contains { $0.contains(words) }
     }

@@ -1,14 +1,14 @@
-public import EthCrypto
-public import Primitives
-public import SansIO
+package import EthCrypto
+package import Primitives
+package import SansIO
 
 /// Encryption to a public key, as in the RLPx handshake (rlpx.md of the devp2p specification, "ECIES Encryption").
 ///
 /// secp256k1, one round of the concatenation KDF of NIST SP 800-56 with SHA-256, AES-128-CTR, HMAC-SHA256. A message is
 /// `04 || ephemeral key (64) || counter block (16) || ciphertext || MAC (32)`.
-public enum ECIES {
+package enum ECIES {
     /// The size of a message minus that of its plaintext, in bytes.
-    public static let overhead = 1 + PublicKey.byteCount + blockBytes + Hash32.byteCount
+    package static let overhead = 1 + PublicKey.byteCount + blockBytes + Hash32.byteCount
 
     private static let blockBytes = AESBlock.byteCount
 
@@ -16,7 +16,7 @@ public enum ECIES {
     ///
     /// - Parameter prefix: bytes that the MAC covers too, but that aren't part of the message.
     /// - Throws: `invalidKey` if `receiver` isn't on the curve.
-    public static func encrypt(
+    package static func encrypt(
         _ plaintext: [UInt8], to receiver: PublicKey, authenticating prefix: [UInt8], random: inout NodeRandom
     ) throws(RLPxError) -> [UInt8] {
         let ephemeral = PrivateKey.generate(using: &random)
@@ -41,7 +41,7 @@ public enum ECIES {
     /// Decrypts a message to `receiver`, after checking its MAC.
     ///
     /// - Throws: `undecryptableHandshake`, whichever check failed: the sender must not learn which.
-    public static func decrypt(
+    package static func decrypt(
         _ message: ArraySlice<UInt8>, with receiver: PrivateKey, authenticating prefix: [UInt8]
     ) throws(RLPxError) -> [UInt8] {
         guard message.count >= overhead, message.first == 0x04 else { throw .undecryptableHandshake }

@@ -1,7 +1,7 @@
-public import EthCrypto
-public import Primitives
+package import EthCrypto
+package import Primitives
 import RLP
-public import SansIO
+package import SansIO
 
 /// The key exchange at the start of an RLPx connection, for one end of it (rlpx.md, "Initial Handshake").
 ///
@@ -14,18 +14,18 @@ public import SansIO
 /// other one goes on as the recipient.
 ///
 /// After an error the connection must be closed; nothing is sent to the peer.
-public struct Handshake: Sendable {
+package struct Handshake: Sendable {
     /// The maximum size of a received message without its size prefix, in bytes (go-ethereum).
-    public static let maxMessageBytes = 2048
+    package static let maxMessageBytes = 2048
 
     /// The result of a successful exchange.
-    public struct Completed: Sendable {
+    package struct Completed: Sendable {
         /// The secrets of this end, for `FrameCodec`.
-        public let secrets: HandshakeSecrets
+        package let secrets: HandshakeSecrets
         /// The peer's static key. The peer has proved that it holds the private key.
-        public let remoteKey: PublicKey
+        package let remoteKey: PublicKey
         /// Bytes received after the handshake: the beginning of the peer's first frame.
-        public let rest: [UInt8]
+        package let rest: [UInt8]
     }
 
     private enum Role: Sendable {
@@ -48,7 +48,7 @@ public struct Handshake: Sendable {
     /// The end that dialed. `takeOutput` has its auth message at once.
     ///
     /// - Throws: `invalidKey` if `remoteKey` isn't on the curve.
-    public init(initiatorTo remoteKey: PublicKey, identity: PrivateKey, random: NodeRandom) throws(RLPxError) {
+    package init(initiatorTo remoteKey: PublicKey, identity: PrivateKey, random: NodeRandom) throws(RLPxError) {
         var random = random
         let ephemeral = PrivateKey.generate(using: &random)
         let nonce = Self.nonce(&random)
@@ -64,7 +64,7 @@ public struct Handshake: Sendable {
     }
 
     /// The end that was dialed.
-    public init(recipient identity: PrivateKey, random: NodeRandom) {
+    package init(recipient identity: PrivateKey, random: NodeRandom) {
         var random = random
         self.init(
             recipient: identity, ephemeral: .generate(using: &random), nonce: Self.nonce(&random), random: random)
@@ -102,7 +102,7 @@ public struct Handshake: Sendable {
     }
 
     /// Removes and returns the bytes to send.
-    public mutating func takeOutput() -> [UInt8] {
+    package mutating func takeOutput() -> [UInt8] {
         defer { output = [] }
         return output
     }
@@ -112,7 +112,7 @@ public struct Handshake: Sendable {
     /// The size prefix is checked as soon as it is there, so at most `maxMessageBytes` plus one call's bytes are held.
     ///
     /// - Throws: `handshakeSize`, `undecryptableHandshake`, `malformedHandshake` or `invalidKey`.
-    public mutating func receive(_ bytes: ArraySlice<UInt8>) throws(RLPxError) -> Completed? {
+    package mutating func receive(_ bytes: ArraySlice<UInt8>) throws(RLPxError) -> Completed? {
         input.append(contentsOf: bytes)
         guard let length = try HandshakeEnvelope.length(input), input.count >= length else { return nil }
         let envelope = Array(input[..<length])

@@ -1,5 +1,5 @@
 /// An error caused by an external plugin. The node sends the plugin its description and closes the connection.
-public enum SidecarError: Error, Hashable, Sendable, CustomStringConvertible {
+package enum SidecarError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A frame whose length prefix is 0, so it lacks even the type byte.
     case emptyFrame
     /// A frame whose length prefix exceeds the limit. Both values are in bytes.
@@ -29,7 +29,7 @@ public enum SidecarError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A disconnect code that is not a raw value of `DisconnectReason`.
     case unknownReason(UInt8)
 
-    public var description: String {
+    package var description: String {
         switch self {
         case .emptyFrame: "a frame of length 0"
         case .oversizedFrame(let bytes, let limit): "a frame of \(bytes) bytes; at most \(limit) are allowed"

@@ -1,5 +1,4 @@
 @_exported public import Links
-@_exported public import Scenarios
 @_exported public import Simulator
 @_exported public import StarlingLab
 @_exported public import StarlingP2P

@@ -1,10 +1,10 @@
 import Files
 import Foundation
-public import StarlingLab
+package import StarlingLab
 
 extension ScenarioFile {
     /// Reads a scenario from a file.
-    public static func load(_ path: String) throws(ScenarioError) -> Scenario {
+    package static func load(_ path: String) throws(ScenarioError) -> Scenario {
         let text: [UInt8]
         do throws(InputError) {
             text = try InputFile.textBytes(path, .scenario)

@@ -1,15 +1,15 @@
 import Files
 import Foundation
 import StarlingAssets
-public import StarlingLab
+package import StarlingLab
 
 /// Finds scenarios by name, in the scenario directory or among those embedded in the binary.
 ///
 /// The directory is the value of the environment variable `STARLING_SCENARIOS`. Without it, the directory is the first
 /// `Testnet/scenarios` at or above the current directory, or else at or above the binary's directory.
-public enum ScenarioFolder {
+package enum ScenarioFolder {
     /// Reads the scenario with a name or a path.
-    public static func scenario(_ nameOrPath: String) throws(ScenarioError) -> Scenario {
+    package static func scenario(_ nameOrPath: String) throws(ScenarioError) -> Scenario {
         let isFile = nameOrPath == "-" || FileManager.default.fileExists(atPath: nameOrPath)
         if isFile, !isFolder(nameOrPath) {
             return try ScenarioFile.load(nameOrPath)
@@ -26,7 +26,7 @@ public enum ScenarioFolder {
     }
 
     /// The names of all scenarios, both in the scenario directory and embedded in the binary.
-    public static func names() throws(ScenarioError) -> [String] {
+    package static func names() throws(ScenarioError) -> [String] {
         var names = Set(embeddedNames)
         if let folder {
             guard let files = try? FileManager.default.contentsOfDirectory(atPath: folder) else {

@@ -5,9 +5,9 @@ import SansIO
 /// All nodes exist from the start, and dial in rounds. Honest nodes dial random nodes, so the attacker gets a share of
 /// these connections in proportion to its nodes. The attacker's nodes dial only honest ones, until those have no free
 /// slot.
-public struct AttackScenario: Sendable {
+package struct AttackScenario: Sendable {
     /// The kinds of attack.
-    public enum Kind: String, CaseIterable, Sendable {
+    package enum Kind: String, CaseIterable, Sendable {
         /// The attacker's nodes first relay as they should, then all stop at once.
         case covertFlash = "covert-flash"
         /// The attacker's nodes join the meshes from the start, and relay nothing.
@@ -18,32 +18,32 @@ public struct AttackScenario: Sendable {
     }
 
     /// The kind of attack.
-    public var kind = Kind.coldBoot
+    package var kind = Kind.coldBoot
     /// The number of honest nodes.
-    public var honest = 300
+    package var honest = 300
     /// The number of the attacker's nodes.
-    public var sybils = 0
+    package var sybils = 0
     /// The seed of all randomness.
-    public var seed: UInt64 = 1
+    package var seed: UInt64 = 1
     /// The time within which a block should arrive.
-    public var within = Duration.seconds(4)
+    package var within = Duration.seconds(4)
     /// The number of nodes that each of the attacker's nodes dials.
-    public var sybilDials = PeerGraph.maxPeers
+    package var sybilDials = PeerGraph.maxPeers
     /// The number of blocks before a covert flash, which begins half a second before the first measured block.
-    public var earlierBlocks = 5
+    package var earlierBlocks = 5
     /// The number of measured blocks, which honest nodes produce.
-    public var measuredBlocks = 3
+    package var measuredBlocks = 3
     /// The network. Its number of nodes and its seed are ignored.
-    public var network = PropagationScenario()
+    package var network = PropagationScenario()
 
-    public init() {
+    package init() {
         network.interval = .seconds(5)
         network.warmUp = .seconds(5)
     }
 
     /// Runs the attack, and returns the share of (honest node, measured block) pairs for which the block arrived in
     /// time.
-    public func share(_ policy: RelayPolicy) -> Double {
+    package func share(_ policy: RelayPolicy) -> Double {
         var scenario = network
         scenario.seed = seed
         scenario.nodes = honest + sybils
@@ -84,20 +84,20 @@ public struct AttackScenario: Sendable {
 }
 
 /// The strength of an attack that a policy withstands.
-public struct AttackBudget: Sendable {
+package struct AttackBudget: Sendable {
     /// The policy.
-    public let policy: RelayPolicy
+    package let policy: RelayPolicy
     /// The kind of attack.
-    public let kind: AttackScenario.Kind
+    package let kind: AttackScenario.Kind
     /// The number of seeds per attempt.
-    public let seeds: Int
+    package let seeds: Int
     /// The attempts in order: the number of the attacker's nodes per honest one, and the share of blocks that arrived
     /// in time, over all seeds.
-    public let tried: [(ratio: Double, share: Double)]
+    package let tried: [(ratio: Double, share: Double)]
     /// The highest ratio found at which the delivery goal is met; nil if there is none within the bounds.
-    public let holds: Double?
+    package let holds: Double?
     /// The lowest ratio found at which the goal is missed; nil if there is none within the bounds.
-    public let fails: Double?
+    package let fails: Double?
 
     /// Searches by bisection, to a precision of an eighth of the honest nodes.
     ///
@@ -105,7 +105,7 @@ public struct AttackBudget: Sendable {
     ///   - goal: the share of pairs of a block and an honest node that must be delivered in time, over all seeds.
     ///   - mostRatio: the upper bound, in the attacker's nodes per honest one.
     ///   - share: runs a scenario with all seeds; the caller may use many threads.
-    public static func search(
+    package static func search(
         _ policy: RelayPolicy, _ scenario: AttackScenario, seeds: Int, goal: Double = 0.99, mostRatio: Double = 8,
         share: (AttackScenario) -> Double
     ) -> AttackBudget {

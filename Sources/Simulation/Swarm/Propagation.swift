@@ -1,8 +1,8 @@
-public import Links
+package import Links
 import SansIO
 
 /// A policy for relaying blocks.
-public enum RelayPolicy: String, CaseIterable, Sendable {
+package enum RelayPolicy: String, CaseIterable, Sendable {
     /// Sends blocks to all peers.
     case flooding
     /// Sends blocks to the square root of the peers, hashes to the others.
@@ -13,7 +13,7 @@ public enum RelayPolicy: String, CaseIterable, Sendable {
     case mesh
 
     /// The default form of blocks under this policy.
-    public var usualForm: BlockForm { self == .mesh ? .compact : .whole }
+    package var usualForm: BlockForm { self == .mesh ? .compact : .whole }
 
     func relay(_ form: BlockForm) -> any Relay.Type {
         switch (self, form) {
@@ -30,46 +30,46 @@ public enum RelayPolicy: String, CaseIterable, Sendable {
 }
 
 /// The form in which blocks are sent, whatever the policy.
-public enum BlockForm: String, CaseIterable, Sendable {
+package enum BlockForm: String, CaseIterable, Sendable {
     case whole
     /// Short ids, prefilled transactions and repair symbols, as in `blocks/1`.
     case compact
 }
 
 /// The results of one policy under a workload.
-public struct Propagation: Sendable {
+package struct Propagation: Sendable {
     /// The policy.
-    public let policy: RelayPolicy
+    package let policy: RelayPolicy
     /// The form of the blocks.
-    public let form: BlockForm
+    package let form: BlockForm
     /// The number of nodes.
-    public let nodes: Int
+    package let nodes: Int
     /// The number of blocks.
-    public let blocks: Int
+    package let blocks: Int
     /// The seconds from the production of a block to its arrival, for each block and each node that got it, except the
     /// producer.
-    public let delays: Distribution
+    package let delays: Distribution
     /// The lower bound for `delays` on this graph: the shortest paths, where each hop costs the link's latency and the
     /// upload of one copy of the block in this form. Validation, jitter and queues don't count.
     package let limit: Distribution
     /// As `limit`, plus the validation time at each node that forwards the block.
     package let validatedLimit: Distribution
     /// The share of pairs of a block and a node that were delivered.
-    public let reached: Double
+    package let reached: Double
     /// The average bytes sent per node and block. It is counted from the first block on, and so includes the upkeep of
     /// meshes.
-    public let bytesPerNode: Double
+    package let bytesPerNode: Double
     /// The average number of duplicates of a block, whole or compact, per node and block.
-    public let duplicatesPerNode: Double
+    package let duplicatesPerNode: Double
     /// The average number of messages sent per node and block.
-    public let messagesPerNode: Double
+    package let messagesPerNode: Double
     /// The number of events in the simulation.
-    public let events: Int
+    package let events: Int
     /// The duration in virtual time, in seconds.
-    public let simulatedSeconds: Double
+    package let simulatedSeconds: Double
 
     /// Runs a workload under a policy.
-    public static func run(_ policy: RelayPolicy, _ scenario: PropagationScenario) -> Propagation {
+    package static func run(_ policy: RelayPolicy, _ scenario: PropagationScenario) -> Propagation {
         let form = scenario.form ?? policy.usualForm
         guard policy == .mesh, scenario.usesPieces(form) else { return run(policy.relay(form), policy, form, scenario) }
         return form == .compact

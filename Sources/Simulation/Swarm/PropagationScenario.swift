@@ -1,56 +1,56 @@
-public import Gossip
-public import Links
+package import Gossip
+package import Links
 import SansIO
-public import Topics
+package import Topics
 
 /// The workload of a comparison: a network and the blocks produced in it. It is the same for every policy.
-public struct PropagationScenario: Sendable {
+package struct PropagationScenario: Sendable {
     /// The number of nodes.
-    public var nodes = 1_000
+    package var nodes = 1_000
     /// The seed of all randomness.
-    public var seed: UInt64 = 1
+    package var seed: UInt64 = 1
     /// The number of blocks.
-    public var blocks = 10
+    package var blocks = 10
     /// The interval between blocks.
-    public var interval = Duration.seconds(12)
+    package var interval = Duration.seconds(12)
     /// The time before the first block, in which meshes form.
-    public var warmUp = Duration.seconds(15)
+    package var warmUp = Duration.seconds(15)
 
     /// The size of a block on the wire, in bytes.
-    public var blockBytes = 150_000
+    package var blockBytes = 150_000
     /// The average size of a transaction, in bytes. A plain transfer with a fee cap takes some 120.
-    public var transactionBytes = 150
+    package var transactionBytes = 150
     /// The probability with which a node's pool has a transaction of a block, independent for each node.
-    public var poolShare = 0.98
+    package var poolShare = 0.98
     /// The share of the transactions missing from a pool that only the publisher (the block's producer) has. It knows
     /// which they are, and may prefill them.
-    public var freshShare = 0.0
+    package var freshShare = 0.0
 
     /// The number of nodes that each node dials. On average a node has twice as many peers.
-    public var dials = 12
+    package var dials = 12
     /// The maximum number of peers of a node; go-ethereum's default is 50.
-    public var maxPeers = 50
+    package var maxPeers = 50
 
     /// The time to validate a block before it is relayed whole: header, seal, body roots.
-    public var validation = Duration.milliseconds(20)
+    package var validation = Duration.milliseconds(20)
     /// The time to execute a block before its hash is announced.
-    public var execution = Duration.milliseconds(100)
+    package var execution = Duration.milliseconds(100)
 
     /// The properties of the network.
-    public var links: LinkModel = {
+    package var links: LinkModel = {
         var links = LinkModel(regions: .world)
         links.lines = AccessLine.world
         return links
     }()
     /// Whether every message starts in TCP slow start, as it does by default on Linux after an idle period (RFC 5681,
     /// section 4.1). This slows large messages down.
-    public var slowStart = false
+    package var slowStart = false
 
     /// The form in which blocks are sent; nil for the default of the policy.
-    public var form: BlockForm?
+    package var form: BlockForm?
     /// The share of the peers outside the mesh that get announcements at each heartbeat, for gossipsub and `TopicMesh`;
     /// nil for the default of each.
-    public var lazyShare: Double? {
+    package var lazyShare: Double? {
         didSet {
             gossipSub.gossipFactor = lazyShare ?? GossipSubParameters().gossipFactor
             topicLimits.lazyShare = lazyShare ?? TopicLimits().lazyShare
@@ -58,9 +58,9 @@ public struct PropagationScenario: Sendable {
     }
 
     /// The parameters of `TopicMesh`.
-    public var topicLimits = TopicLimits()
+    package var topicLimits = TopicLimits()
     /// The limits of `BlockGossip`.
-    public var blockLimits = BlockGossipLimits()
+    package var blockLimits = BlockGossipLimits()
     var gossipSub = GossipSubParameters()
     /// The share of `blocks/1` nodes that *pull*: they announce blocks when they relay them, and request announced ones
     /// at once (`TopicMesh.peerPulls`). The others relay over the mesh alone, as earlier releases do.
@@ -72,7 +72,7 @@ public struct PropagationScenario: Sendable {
     /// Whether compact blocks have repair symbols.
     var sendsRepair = true
 
-    public init() {}
+    package init() {}
 
     /// Whether a node of `blocks/1` pulls.
     func pulls(_ node: Int) -> Bool { Double(mix(seed ^ mix(~UInt64(node))) >> 32) < pullShare * 0x1p32 }

@@ -6,7 +6,7 @@ import Primitives
 import RLP
 
 /// Transactions: alone, in lists, with blobs; and all that is computed from their fields.
-public func fuzzTransaction(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzTransaction(_ bytes: [UInt8]) throws(BrokenProperty) {
     try checkTransaction(bytes)
     // The type byte stays, the list behind it is mended.
     if let first = bytes.first, first < 0x80 {
@@ -58,7 +58,7 @@ private func checkItem<Item: RLPEncodable & RLPDecodable>(_ bytes: [UInt8], _: I
 }
 
 /// Headers, bodies, blocks, receipts; and the rules that look at a header's numbers.
-public func fuzzBlock(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzBlock(_ bytes: [UInt8]) throws(BrokenProperty) {
     for variant in RLPMender.variants(bytes) {
         try checkItem(variant, Header.self)
         try checkItem(variant, BlockBody.self)

@@ -3,7 +3,7 @@ import RLPx
 import SansIO
 
 /// The first message of a session: any code, any payload, in authentic frames.
-public func fuzzHello(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzHello(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         try receiveFirst([0x80] + payload)
     }
@@ -24,7 +24,7 @@ private func receiveFirst(_ content: [UInt8]) throws(BrokenProperty) {
 }
 
 /// A session after Hello: frames with any code and any snappy block, lies, time, and a node that takes its time.
-public func fuzzConnection(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzConnection(_ bytes: [UInt8]) throws(BrokenProperty) {
     var session = try HostileSession.begin()
     try session.receive(session.frames.frame([0x80] + HostileSession.hello))
     var input = FuzzInput(bytes)

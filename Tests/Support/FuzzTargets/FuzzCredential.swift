@@ -5,7 +5,7 @@ import RLP
 import StarlingAdmission
 
 /// Credentials, revocations and the messages of st.admit/1. Only the seeds' own bytes may be admitted.
-public func fuzzCredential(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzCredential(_ bytes: [UInt8]) throws(BrokenProperty) {
     for variant in RLPMender.variants(bytes) {
         if let credential = try? Credential(encoded: variant) {
             try require(variant.count <= Credential.maxBytes, "an oversized credential is accepted")

@@ -6,7 +6,7 @@ import Primitives
 /// Checks group laws, bilinearity and KZG openings through the precompiles.
 ///
 /// Mutated bytes are almost never a point on a curve, so this target builds valid points from fuzzed scalars.
-public func fuzzCurves(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzCurves(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let law = input.choice(8)
     let (a, b, c) = (input.scalar(), input.scalar(), input.scalar())

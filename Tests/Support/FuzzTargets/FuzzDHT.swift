@@ -5,7 +5,7 @@ import StarlingDHT
 import StarlingSockets
 
 /// A DHT node that receives hostile datagrams: raw ones, queries with a valid token, and responses to its own queries.
-public func fuzzDHT(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzDHT(_ bytes: [UInt8]) throws(BrokenProperty) {
     var program = DHTProgram()
     var input = FuzzInput(bytes)
     try program.handle(.bound(port: 6881))

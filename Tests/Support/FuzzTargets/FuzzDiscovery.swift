@@ -6,7 +6,7 @@ import SansIO
 /// The machine of discovery, which speaks both versions: datagrams of discv4 peers that behave and of others, and time.
 ///
 /// The first byte says whether the node knows its own address, and whom it knows at the start.
-public func fuzzDiscovery(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzDiscovery(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     guard var program = DiscoveryProgram(&input) else { throw BrokenProperty("a node without discovery") }
     while !input.isAtEnd { try program.step(&input) }

@@ -7,7 +7,7 @@ import Sync
 import Topics
 
 /// The messages of all versions of eth: the bytes as the payload of every id.
-public func fuzzEth(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzEth(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         for version in EthVersion.allCases { try checkEth(payload, version) }
     }
@@ -80,7 +80,7 @@ private func checkReceipts(_ receipts: EncodedReceipts, _ name: String) throws(B
 }
 
 /// The messages of st.bft/1 and st.tips/1.
-public func fuzzBFT(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzBFT(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         for id in 0...BFTMessage.reservedIDs { try check(BFTMessage.self, id: id, payload, "st.bft/1 message \(id)") }
         try check(TipsMessage.self, id: 0, payload, "Tips")
@@ -99,7 +99,7 @@ private func check<Message: CapabilityMessage>(_: Message.Type, id: UInt8, _ pay
 }
 
 /// The messages of st.txids/1.
-public func fuzzTxIDs(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzTxIDs(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         for id in 0...TxIDsMessage.reservedIDs {
             let name = "st.txids/1 message \(id)"
@@ -115,7 +115,7 @@ public func fuzzTxIDs(_ bytes: [UInt8]) throws(BrokenProperty) {
 }
 
 /// The messages of blocks/1.
-public func fuzzBlocks(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzBlocks(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         for id in 0...BlocksMessage.reservedIDs {
             let name = "blocks/1 message \(id)"

@@ -1,7 +1,7 @@
 import RLPx
 
 /// `FrameCodec.open`: any bytes, and any header and content under valid MACs, in pieces of any size.
-public func fuzzFrames(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzFrames(_ bytes: [UInt8]) throws(BrokenProperty) {
     guard let session = FixedSession.shared else { throw BrokenProperty("the key exchange fails") }
     try receiveRawFrames(bytes, session)
     var program = FrameProgram(session)

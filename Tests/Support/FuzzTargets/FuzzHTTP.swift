@@ -1,7 +1,7 @@
 import NIOHTTP1
 
 /// An HTTP client that sends any bytes, or valid requests with any body. The first two bytes select which, and the size of a read.
-public func fuzzHTTP(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzHTTP(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let (isValid, readBytes) = (input.bool(), 1 + Int(input.byte()))
     var (text, bodies): ([UInt8], [[UInt8]]) = (isValid ? [] : Array(input.rest), [])

@@ -4,7 +4,7 @@ import RLPx
 import SansIO
 
 /// ECIES: bytes to decrypt, and bytes that are encrypted, damaged and decrypted.
-public func fuzzECIES(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzECIES(_ bytes: [UInt8]) throws(BrokenProperty) {
     let key = Fixed.nodeKey
     // Nobody can have encrypted it: whoever gets a plaintext out of these bytes has broken ECIES.
     let opened = try? ECIES.decrypt(bytes[...], with: key, authenticating: [])
@@ -56,7 +56,7 @@ enum KnownECIES {
 /// The key exchange, at both ends: any bytes, and any plaintext in a well-made envelope.
 ///
 /// The first byte says in pieces of which size the bytes come.
-public func fuzzHandshake(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzHandshake(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let piece = 1 + Int(input.byte()) * 8
     let raw = Array(input.rest)

@@ -1,7 +1,7 @@
 import JSONText
 
 /// Any text, for the parser of JSON-RPC requests and configuration files. The first byte selects the syntax and the limits.
-public func fuzzJSON(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzJSON(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let flags = input.byte()
     let options = JSONReader.Options(

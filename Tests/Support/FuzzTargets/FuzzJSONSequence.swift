@@ -2,7 +2,7 @@ import JSONText
 import StarlingHTTP
 
 /// Any bytes on the IPC socket. The first two select the size of a read and the size limit of a message.
-public func fuzzJSONSequence(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzJSONSequence(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let (readBytes, maxBytes) = (1 + Int(input.byte()), 16 << input.choice(8))
     let text = Array(input.rest)

@@ -4,7 +4,7 @@ import Primitives
 import SansIO
 
 /// The table of nodes: contacts of any distance and address, checks that succeed and fail, time.
-public func fuzzKademlia(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzKademlia(_ bytes: [UInt8]) throws(BrokenProperty) {
     var program = TableProgram()
     var input = FuzzInput(bytes)
     var steps = 0

@@ -4,7 +4,7 @@ import RLPx
 
 /// The proof and the frames of a QUIC stream: any bytes, with or without a valid proof before them. The result must not depend
 /// on the size of the reads.
-public func fuzzKeyProof(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzKeyProof(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let (isProved, readBytes) = (input.bool(), 1 + Int(input.byte()))
     var initiator = KeyProof(binding: .zero, identity: Fixed.peerKeys[0], expecting: Fixed.nodeKey.publicKey)

@@ -5,7 +5,7 @@ import Primitives
 
 /// The EVM with any code in two contracts that know each other, at any fork. Whatever the code is, no gas is gained, memory is
 /// paid for, what has failed has changed nothing, and the same run ends the same.
-public func fuzzMachine(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzMachine(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let fork = Fork.allCases[input.choice(Fork.allCases.count)]
     let isCreation = input.choice(8) == 7

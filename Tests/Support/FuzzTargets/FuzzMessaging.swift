@@ -7,7 +7,7 @@ import StarlingMessaging
 import Synchronization
 
 /// Arbitrary frames of the messaging protocol, between the application's own operations.
-public func fuzzMessaging(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzMessaging(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     var session = MessagingSession()
     try session.reconnect()

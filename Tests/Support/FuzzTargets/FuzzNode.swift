@@ -15,7 +15,7 @@ import SansIO
 /// order, deadlines, its user. The bytes are a sequence of inputs.
 ///
 /// One run in eight is repeated, and must have the same effects.
-public func fuzzNode(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzNode(_ bytes: [UInt8]) throws(BrokenProperty) {
     let trace = try NodeProgram.run(bytes)
     let sum = bytes.reduce(UInt8(0)) { $0 &+ $1 }
     guard sum % 8 == 0 else { return }

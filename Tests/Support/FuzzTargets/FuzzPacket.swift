@@ -4,7 +4,7 @@ import Primitives
 import RLP
 
 /// discv4 datagrams: any bytes, and any content under a valid hash and signature.
-public func fuzzPacket(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzPacket(_ bytes: [UInt8]) throws(BrokenProperty) {
     try checkDatagram(bytes, sender: nil)
     guard let type = bytes.first else { return }
     // A datagram of a seed: what it signs is signed anew.

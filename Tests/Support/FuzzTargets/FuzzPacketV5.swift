@@ -3,7 +3,7 @@ import EthCrypto
 import Primitives
 
 /// discv5 packets and messages: any bytes as a datagram, as an unmasked packet, and as the plaintext of a message.
-public func fuzzPacketV5(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzPacketV5(_ bytes: [UInt8]) throws(BrokenProperty) {
     let node = Fixed.nodeKey.publicKey.nodeID
     if let message = try? MessageV5(bytes) {
         try require((try? MessageV5(message.encoded)) == message, "\(message) doesn't come back")

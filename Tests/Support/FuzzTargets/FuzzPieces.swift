@@ -6,7 +6,7 @@ import SansIO
 import Topics
 
 /// The messages of st.piece/1, and a capability that three peers drive with the same bytes as a program.
-public func fuzzPieces(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzPieces(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         for id in 0...PiecesMessage.reservedIDs {
             let name: String = "st.piece/1 message \(id)"

@@ -3,7 +3,7 @@ package import EVM
 import Primitives
 
 /// Calls any precompile of any fork with arbitrary bytes, and checks the result against the properties of that precompile.
-public func fuzzPrecompile(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzPrecompile(_ bytes: [UInt8]) throws(BrokenProperty) {
     try PrecompileCall(bytes)?.check()
 }
 

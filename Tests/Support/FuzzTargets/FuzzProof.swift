@@ -5,7 +5,7 @@ import Trie
 /// Proofs of keys and of ranges: true ones, true ones with a lie in them, and any bytes as nodes.
 ///
 /// Whatever a proof says, what it is believed to say is what the trie holds.
-public func fuzzProof(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzProof(_ bytes: [UInt8]) throws(BrokenProperty) {
     try believeAnyNodes(FuzzInput(bytes))
     var input = FuzzInput(bytes)
     var program = ProofProgram(&input)

@@ -2,7 +2,7 @@ import Primitives
 import RLP
 
 /// RLP: the validator against a decoder written for this purpose, reader against writer.
-public func fuzzRLP(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzRLP(_ bytes: [UInt8]) throws(BrokenProperty) {
     for variant in RLPMender.variants(bytes) { try checkRLP(variant) }
     let mended = RLPMender.mend(bytes)
     try require(isValid(mended), "mended RLP is refused")

@@ -4,7 +4,7 @@ import Primitives
 import RLP
 
 /// Node records and `enode` URLs: bytes, text, and pairs of the fuzzer's choice under a valid signature.
-public func fuzzRecord(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzRecord(_ bytes: [UInt8]) throws(BrokenProperty) {
     for variant in RLPMender.variants(bytes) {
         if let record = try? NodeRecord(encoded: variant) { try checkRecord(record, encoded: variant) }
         if let signed = signedRecord(variant), let record = try? NodeRecord(encoded: signed) {

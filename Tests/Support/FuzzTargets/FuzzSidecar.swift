@@ -5,7 +5,7 @@ import RLP
 import Sidecar
 
 /// A program outside the node that says anything, to the session that serves it and the relay behind that.
-public func fuzzSidecar(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzSidecar(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     var program = SidecarProgram()
     while !input.isAtEnd { try program.step(&input) }

@@ -6,7 +6,7 @@ import StarlingMessaging
 import Topics
 
 /// The messages of topics/2 and of typed topics, and a capability that three peers drive with the same bytes as a program.
-public func fuzzTopics2(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzTopics2(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
         for id in 0...Topics2Message.reservedIDs {
             let name = "topics/2 message \(id)"

@@ -6,14 +6,14 @@ import StarlingSockets
 import StarlingTorrent
 
 /// Bencoding: what parses has a canonical encoding of the same length and value.
-public func fuzzBencode(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzBencode(_ bytes: [UInt8]) throws(BrokenProperty) {
     guard let value = try? BencodeReader.parse(bytes[...]) else { return }
     try require(value.encoded.count == bytes.count, "a value has encodings of two lengths")
     try require((try? BencodeReader.parse(value.encoded[...])) == value, "a value changes when it is encoded")
 }
 
 /// Torrent files and magnet links: what parses has safe paths, and survives encoding.
-public func fuzzMetainfo(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzMetainfo(_ bytes: [UInt8]) throws(BrokenProperty) {
     if let link = try? MagnetLink(String(decoding: bytes, as: UTF8.self)) {
         try require((try? MagnetLink(link.description))?.infoHash == link.infoHash, "a link changes when it is printed")
     }
@@ -29,7 +29,7 @@ public func fuzzMetainfo(_ bytes: [UInt8]) throws(BrokenProperty) {
 }
 
 /// A whole BitTorrent client, whose four peers send anything.
-public func fuzzPeerWire(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzPeerWire(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     guard let metainfo = FuzzedTorrent.metainfo else { throw BrokenProperty("the fixed torrent is invalid") }
     var torrent = FuzzedTorrent(metainfo, mode: input.choice(3))

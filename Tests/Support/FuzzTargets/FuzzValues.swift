@@ -4,7 +4,7 @@ import Primitives
 import StarlingMessaging
 
 /// Typed values. The input is the length of the shape in two bytes, the shape, and the values.
-public func fuzzValues(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzValues(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let shape = input.block()
     for values in RLPMender.variants(Array(input.rest)) {

@@ -5,7 +5,7 @@ import StarlingHTTP
 
 /// A WebSocket client that sends any bytes, or valid fragmented messages. The first three bytes select which, the size of a read and
 /// the size limit of a message.
-public func fuzzWebSocket(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzWebSocket(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let (isValid, readBytes, maxBytes) = (input.bool(), 1 + Int(input.byte()), 128 << input.choice(6))
     var (text, expected): ([UInt8], Received) = (isValid ? [] : Array(input.rest), Received())

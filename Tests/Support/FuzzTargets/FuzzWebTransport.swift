@@ -1,7 +1,7 @@
 import StarlingQUIC
 
 /// A browser's CONNECT stream or its page's stream. The result must not depend on the size of the reads.
-public func fuzzWebTransport(_ bytes: [UInt8]) throws(BrokenProperty) {
+package func fuzzWebTransport(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     let (stream, readBytes) = (Int64(4 * input.choice(3)), 1 + Int(input.byte()))
     let text = Array(input.rest)

@@ -1,4 +1,4 @@
-public import Chain
+package import Chain
 import EthCrypto
 import Execution
 import KeyValue
@@ -8,13 +8,13 @@ import SansIO
 
 /// Blocks with access lists (EIP-7928) that change accounts at random. The state roots are computed anew from all accounts for each
 /// block, and not from the lists.
-public struct ListedBranch {
+package struct ListedBranch {
     /// A block with its access list.
-    public struct Listed {
-        public let block: Block
-        public let list: [UInt8]
+    package struct Listed {
+        package let block: Block
+        package let list: [UInt8]
 
-        public init(block: Block, list: [UInt8]) { (self.block, self.list) = (block, list) }
+        package init(block: Block, list: [UInt8]) { (self.block, self.list) = (block, list) }
     }
 
     private struct Contents {
@@ -24,7 +24,7 @@ public struct ListedBranch {
     }
 
     /// The genesis block of all branches. The state is empty.
-    public static let genesis: Genesis = {
+    package static let genesis: Genesis = {
         var genesis = Genesis.devnet(chainID: 4242)
         genesis.config.clique = nil
         for path in [\ChainConfig.shanghaiTime, \.cancunTime, \.pragueTime, \.osakaTime, \.amsterdamTime] {
@@ -37,25 +37,25 @@ public struct ListedBranch {
     }()
 
     /// The last block.
-    public private(set) var head: Header
+    package private(set) var head: Header
     private var accounts: [Address: Contents] = [:]
     private var random: NodeRandom
 
     /// A branch without blocks after the genesis block.
-    public init(seed: UInt64) throws {
+    package init(seed: UInt64) throws {
         head = try GenesisState.block(of: Self.genesis).header
         random = NodeRandom(seed: seed)
     }
 
     /// Another branch that begins here.
-    public func other(seed: UInt64) -> ListedBranch {
+    package func other(seed: UInt64) -> ListedBranch {
         var other = self
         other.random = NodeRandom(seed: seed)
         return other
     }
 
     /// Adds blocks, and returns them.
-    public mutating func grow(_ count: Int) throws -> [Listed] { try (0..<count).map { _ in try next() } }
+    package mutating func grow(_ count: Int) throws -> [Listed] { try (0..<count).map { _ in try next() } }
 
     private mutating func next() throws -> Listed {
         let changes = Set(

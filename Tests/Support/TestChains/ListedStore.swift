@@ -1,18 +1,18 @@
 import Chain
-public import Consensus
+package import Consensus
 import Execution
 import KeyValue
 import SansIO
-public import Storage
+package import Storage
 
 /// The store of a node that executes nothing: its state follows its chain by the access lists of the blocks.
-public struct ListedStore {
-    public let chain = ChainStore(MemoryStore())
-    public let importer: ChainImporter
+package struct ListedStore {
+    package let chain = ChainStore(MemoryStore())
+    package let importer: ChainImporter
     private let now = Instant(unixSeconds: 2_000_000_000)
 
     /// A store with the genesis block.
-    public init() throws {
+    package init() throws {
         try GenesisState.commit(ListedBranch.genesis, into: chain)
         var rules = FollowRules(ListedBranch.genesis.config)
         rules.acceptsAnyChain = true
@@ -20,20 +20,20 @@ public struct ListedStore {
     }
 
     /// Adds blocks. The chain moves to them if their branch is longer.
-    public func add(_ blocks: [ListedBranch.Listed], withLists: Bool = true) throws {
+    package func add(_ blocks: [ListedBranch.Listed], withLists: Bool = true) throws {
         if let failure = importer.importBlocks(blocks.map(\.block), now: now).failure { throw failure.error }
         if withLists { try store(blocks) }
     }
 
     /// Stores the access lists of blocks.
-    public func store(_ blocks: [ListedBranch.Listed]) throws {
+    package func store(_ blocks: [ListedBranch.Listed]) throws {
         var batch = WriteBatch()
         for item in blocks { batch.put(accessList: item.list, number: item.block.number, hash: item.block.hash) }
         try chain.store.write(batch, durable: false)
     }
 
     /// Moves the state along the chain as far as possible.
-    public func advance() -> StateAdvance {
+    package func advance() -> StateAdvance {
         while true {
             let advance = importer.advanceState(now: now)
             if advance.end != .limit { return advance }

@@ -1,11 +1,11 @@
-public import Chain
-public import Execution
+package import Chain
+package import Execution
 import Foundation
 
 /// The fork of the fixtures in the RPC and block builder tests. With `TEST_STARLING_FORK=amsterdam`, they use that one.
-public enum TestFork {
+package enum TestFork {
     /// Nil if each fixture keeps its own fork.
-    public static let selected: Fork? = ProcessInfo.processInfo.environment["TEST_STARLING_FORK"].map { name in
+    package static let selected: Fork? = ProcessInfo.processInfo.environment["TEST_STARLING_FORK"].map { name in
         guard let fork = Fork.allCases.first(where: { "\($0)" == name }), fork >= .amsterdam else {
             preconditionFailure("TEST_STARLING_FORK must be amsterdam or a later fork, not '\(name)'")
         }
@@ -13,15 +13,15 @@ public enum TestFork {
     }
 
     /// Whether Amsterdam's rules apply: higher prices for state and calldata, and a log for each transfer of ether.
-    public static var isAmsterdam: Bool { selected != nil }
+    package static var isAmsterdam: Bool { selected != nil }
 
     /// The state gas for a new storage slot (EIP-8037).
-    public static var slotGas: UInt64 { isAmsterdam ? 64 * 1_530 : 0 }
+    package static var slotGas: UInt64 { isAmsterdam ? 64 * 1_530 : 0 }
     /// The state gas for a new account.
-    public static var accountGas: UInt64 { isAmsterdam ? 120 * 1_530 : 0 }
+    package static var accountGas: UInt64 { isAmsterdam ? 120 * 1_530 : 0 }
     /// The intrinsic gas of a call without value and data (EIP-2780).
-    public static var callGas: UInt64 { isAmsterdam ? 15_000 : 21_000 }
+    package static var callGas: UInt64 { isAmsterdam ? 15_000 : 21_000 }
 
     /// The executor for tests that only transfer ether. Amsterdam needs the EVM.
-    public static var executor: any BlockExecutor { selected == nil ? TransferExecutor() : EVMExecutor() }
+    package static var executor: any BlockExecutor { selected == nil ? TransferExecutor() : EVMExecutor() }
 }

@@ -2,7 +2,7 @@ import Faults
 package import Links
 
 /// The connections between the nodes of a cluster.
-public enum Topology: Hashable, Sendable, CustomStringConvertible {
+package enum Topology: Hashable, Sendable, CustomStringConvertible {
     /// Each node knows some earlier ones, finds the others by discovery, and chooses its peers itself.
     case discovery
     /// Every pair of nodes is connected.
@@ -13,10 +13,10 @@ public enum Topology: Hashable, Sendable, CustomStringConvertible {
     case random(Int)
 
     /// The accepted values, for error messages and help.
-    public static let forms = "discovery, full, ring or random-K (such as random-8)"
+    package static let forms = "discovery, full, ring or random-K (such as random-8)"
 
     /// Parses `discovery`, `full`, `ring` or `random-K`; nil for anything else.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         self.init(NetworkShape(text))
     }
 
@@ -40,7 +40,7 @@ public enum Topology: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    public var description: String { shape.description }
+    package var description: String { shape.description }
 
     /// Returns the indices of a node's bootnodes.
     ///

@@ -6,7 +6,7 @@ import StarlingJSONRPC
 import StarlingMonitoring
 
 /// The supervisor of a cluster: it starts and monitors the nodes, handles control requests, and stops the nodes.
-public struct LocalCluster {
+package struct LocalCluster {
     let options: ClusterOptions
     var layout: ClusterLayout
     let observations: Observations
@@ -28,7 +28,7 @@ public struct LocalCluster {
     /// Creates the cluster's directory. `run` starts the nodes.
     ///
     /// - Throws: if the options, the directory or the ports can't be used, or if there isn't enough memory.
-    public init(_ options: ClusterOptions) throws(ClusterError) {
+    package init(_ options: ClusterOptions) throws(ClusterError) {
         var options = options
         options.keepRestrictions(of: try ClusterRecord.stored(options))
         self.options = options
@@ -51,7 +51,7 @@ public struct LocalCluster {
     }
 
     /// Runs the cluster until its `ClusterGoal` is met, `stop` returns true, or an error occurs, and stops all nodes.
-    public mutating func run(stop: @Sendable @escaping () -> Bool) async throws(ClusterError) {
+    package mutating func run(stop: @Sendable @escaping () -> Bool) async throws(ClusterError) {
         try await run(ControlServer(), stop: stop)
         leave(failed: false)
     }

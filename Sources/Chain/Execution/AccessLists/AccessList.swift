@@ -1,4 +1,4 @@
-public import Primitives
+package import Primitives
 import RLP
 
 /// The state changes of a block, decoded from its block access list (EIP-7928). Applying them to the parent's state
@@ -10,11 +10,11 @@ import RLP
 ///
 /// Slots and values are integers without leading zeros, as in go-ethereum, although the `eth` specification has 32
 /// bytes for each. Only the last value of each field and slot is kept.
-public struct AccessList: Hashable, Sendable {
+package struct AccessList: Hashable, Sendable {
     /// The changed accounts by ascending address.
     ///
     /// Accounts that the block only read are omitted. They aren't touched, so they survive even if empty (EIP-161).
-    public let changes: [AccountChange]
+    package let changes: [AccountChange]
 
     /// Decodes a list and validates it against each `AccessListRule`.
     ///
@@ -23,7 +23,7 @@ public struct AccessList: Hashable, Sendable {
     ///   - gasLimit: the block's gas limit, which bounds the number of accounts and slots.
     ///   - transactionCount: the number of the block's transactions; nil if the body isn't known.
     /// - Complexity: O(size). Memory use is bounded by the gas limit and the size.
-    public init(rlp: [UInt8], gasLimit: UInt64, transactionCount: Int? = nil) throws(AccessListError) {
+    package init(rlp: [UInt8], gasLimit: UInt64, transactionCount: Int? = nil) throws(AccessListError) {
         var decoder = AccessListDecoder(gasLimit: gasLimit, transactionCount: transactionCount)
         do throws(RLPError) {
             changes = try decoder.changes(rlp)
@@ -34,7 +34,7 @@ public struct AccessList: Hashable, Sendable {
 
     /// Merges the changes into those of earlier blocks, so that a state can advance several blocks at once. The last
     /// value of each field and slot wins.
-    public func merge(into changes: inout [Address: AccountChange]) {
+    package func merge(into changes: inout [Address: AccountChange]) {
         for change in self.changes { changes[change.address, default: AccountChange(change.address)].merge(change) }
     }
 }

@@ -1,14 +1,14 @@
-public import RLP
+package import RLP
 
 /// The reason why a block access list is invalid.
-public enum AccessListError: Error, Hashable, Sendable {
+package enum AccessListError: Error, Hashable, Sendable {
     /// The bytes aren't RLP with the structure of an access list.
     case malformed(RLPError)
     case brokenRule(AccessListRule)
 }
 
 /// A rule for access lists (EIP-7928). The raw value states the rule, for error messages.
-public enum AccessListRule: String, Hashable, Sendable, CaseIterable {
+package enum AccessListRule: String, Hashable, Sendable, CaseIterable {
     case addressOrder = "each address is there once, in ascending order"
     case slotOrder = "each slot of an account is there once, in ascending order"
     case indexOrder = "the changes of a value are in the order of the transactions, at most one for each"
@@ -20,7 +20,7 @@ public enum AccessListRule: String, Hashable, Sendable, CaseIterable {
 
 extension AccessListError: CustomStringConvertible {
     /// One sentence for the user.
-    public var description: String {
+    package var description: String {
         switch self {
         case .malformed(let error): "\(error)"
         case .brokenRule(let rule): "broken rule: \(rule.rawValue)"

@@ -1,12 +1,12 @@
-public import Chain
+package import Chain
 import EthCrypto
 import KeyValue
 import Primitives
 import RLP
-public import Storage
+package import Storage
 
 /// The genesis block of a chain, and its state.
-public enum GenesisState {
+package enum GenesisState {
     /// Writes the genesis block with its state and code, and makes it the head. If the store already has a head, this
     /// only checks that the store belongs to the chain.
     ///
@@ -17,7 +17,7 @@ public enum GenesisState {
     /// - Throws: `identity(.otherNetwork)` if the store belongs to another chain, and errors of the store.
     /// - Complexity: O(accounts and slots) of time; of memory, 40 bytes for each account.
     @discardableResult
-    public static func commit(
+    package static func commit(
         _ genesis: Genesis, into chain: ChainStore, networkID: UInt64? = nil
     ) throws(ExecutionError) -> Block {
         let isEmpty: Bool
@@ -48,7 +48,7 @@ public enum GenesisState {
     ///
     /// - Throws: only if `genesis` is invalid.
     /// - Complexity: O(accounts and slots).
-    public static func block(of genesis: Genesis) throws(ExecutionError) -> Block {
+    package static func block(of genesis: Genesis) throws(ExecutionError) -> Block {
         genesis.block(stateRoot: try load(genesis, into: nil).root)
     }
 

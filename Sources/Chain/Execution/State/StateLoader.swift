@@ -1,15 +1,15 @@
-public import Chain
+package import Chain
 import EthCrypto
-public import KeyValue
-public import Primitives
-public import Storage
+package import KeyValue
+package import Primitives
+package import Storage
 import Trie
 
 /// Writes a whole state and its tries account by account, and computes the root. Memory use doesn't grow with the
 /// state.
 ///
 /// There is no state until the caller writes what `finish` returns, with `WriteBatch.finishState(after:root:)`.
-public struct StateLoader: ~Copyable {
+package struct StateLoader: ~Copyable {
     private let chain: ChainStore?
     private var builder = StateTrieBuilder()
     private var batch = WriteBatch()
@@ -20,7 +20,7 @@ public struct StateLoader: ~Copyable {
     /// Begins a state without accounts.
     ///
     /// - Parameter chain: the store, whose present state is removed; nil to compute the root only.
-    public init(into chain: ChainStore?) {
+    package init(into chain: ChainStore?) {
         self.chain = chain
         if chain != nil { batch.deleteState() }
     }
@@ -33,7 +33,7 @@ public struct StateLoader: ~Copyable {
     ///   - code: its code; empty for none.
     ///   - slots: its nonzero slots by ascending hash, with RLP-encoded values as in the storage trie.
     /// - Throws: `state` if accounts or slots are in the wrong order; `storage`.
-    public mutating func add(
+    package mutating func add(
         _ account: Account, at hash: Hash32, code: [UInt8], slots: [(hash: Hash32, value: [UInt8])]
     ) throws(ExecutionError) {
         var account = account
@@ -56,7 +56,7 @@ public struct StateLoader: ~Copyable {
     }
 
     /// The root of the state, and the records that aren't written yet.
-    public consuming func finish() -> (root: Hash32, rest: WriteBatch) {
+    package consuming func finish() -> (root: Hash32, rest: WriteBatch) {
         let root = builder.finish()
         var batch = batch
         if chain != nil { batch.put(builder.takeNodes()) }

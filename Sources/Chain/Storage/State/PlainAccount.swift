@@ -3,7 +3,7 @@ import Primitives
 
 /// Converts accounts without storage or code, the most common kind, from the slim to the full encoding. The two differ
 /// only in their last fields, so nothing needs to be decoded.
-public enum PlainAccount {
+package enum PlainAccount {
     private static let end = [0xa0] + Hash32.emptyTrieRoot.bytes + [0xa0] + Hash32.emptyCodeHash.bytes
 
     /// Returns the account's full RLP, as in the state trie.
@@ -11,7 +11,7 @@ public enum PlainAccount {
     /// - Parameter slim: the slim encoding, which the `snap` protocol and the database use.
     /// - Returns: nil for any other account. Nonce and balance aren't validated; malformed ones show as a wrong state
     ///   root.
-    public static func rlp(slim: ArraySlice<UInt8>) -> [UInt8]? {
+    package static func rlp(slim: ArraySlice<UInt8>) -> [UInt8]? {
         var rlp: [UInt8]?
         _ = slim.withUnsafeBytes { withRLP(slim: $0) { rlp = Array($0) } }
         return rlp

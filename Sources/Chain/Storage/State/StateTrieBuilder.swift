@@ -1,7 +1,7 @@
-public import Chain
+package import Chain
 public import Primitives
 import RLP
-public import Trie
+package import Trie
 
 /// A branch or an extension of a state's tries.
 public struct StateNode: Hashable, Sendable {
@@ -20,14 +20,14 @@ public struct StateNode: Hashable, Sendable {
 
 /// Computes the tries of a whole state from its slots and accounts, which are added in ascending order of their hashes. Memory
 /// doesn't grow with the state.
-public struct StateTrieBuilder: Sendable {
+package struct StateTrieBuilder: Sendable {
     // Leaves aren't stored.
     private var accounts = StackTrie(reportsLeaves: false)
     private var storage = StackTrie(reportsLeaves: false)
     private var finished: [StateNode] = []
 
     /// A builder of a state without accounts.
-    public init() {}
+    package init() {}
 
     /// Adds a slot of the account that is added next.
     ///
@@ -35,7 +35,7 @@ public struct StateTrieBuilder: Sendable {
     ///   - value: as in the storage trie: the RLP of a number that isn't 0.
     ///   - account: the hash of the account's address.
     /// - Throws: `keysOutOfOrder`, `emptyValue`.
-    public mutating func add(slot value: [UInt8], at slot: Hash32, of account: Hash32) throws(TrieError) {
+    package mutating func add(slot value: [UInt8], at slot: Hash32, of account: Hash32) throws(TrieError) {
         try value.withUnsafeBufferPointer { (value) throws(TrieError) in
             try add(slot: UnsafeRawBufferPointer(value), at: slot, of: account)
         }
@@ -53,7 +53,7 @@ public struct StateTrieBuilder: Sendable {
     ///
     /// - Returns: the account, with its storage root replaced by the root of the slots added for it.
     /// - Throws: `keysOutOfOrder`.
-    public mutating func add(_ account: Account, at hash: Hash32) throws(TrieError) -> Account {
+    package mutating func add(_ account: Account, at hash: Hash32) throws(TrieError) -> Account {
         var nodes: [StateNode] = []
         var account = account
         account.storageRoot = storage.finish { Self.add($0, of: hash, to: &nodes) }
@@ -72,13 +72,13 @@ public struct StateTrieBuilder: Sendable {
     }
 
     /// The nodes that were finished since the last call, in no particular order.
-    public mutating func takeNodes() -> [StateNode] {
+    package mutating func takeNodes() -> [StateNode] {
         defer { finished = [] }
         return finished
     }
 
     /// The root of the state. Call `takeNodes` afterwards.
-    public mutating func finish() -> Hash32 {
+    package mutating func finish() -> Hash32 {
         var nodes: [StateNode] = []
         defer { finished += nodes }
         return accounts.finish { Self.add($0, of: .zero, to: &nodes) }

@@ -1,14 +1,14 @@
-public import Chain
+package import Chain
 import EthCrypto
 import KeyValue
-public import Primitives
+package import Primitives
 import RLP
-public import Trie
+package import Trie
 
 /// The account trie and the storage tries of a state: proofs, nodes by their paths, and the root after changes.
 ///
 /// Nodes are loaded on demand, along the paths that are read or changed, and then stay in memory.
-public struct StateTries: Sendable {
+package struct StateTries: Sendable {
     /// The state whose nodes are read.
     private let base: StateReader
     private var accounts: MerkleTrie
@@ -29,7 +29,7 @@ public struct StateTries: Sendable {
     /// - Parameter rebuilding: whether to rebuild pruned tries by undoing diffs from the state head. That takes time in
     ///   proportion to all changes since the block, so don't do it for peers' requests.
     /// - Throws: `notKept`.
-    public init(_ reader: StateReader, rebuilding: Bool = false) throws(StateError) {
+    package init(_ reader: StateReader, rebuilding: Bool = false) throws(StateError) {
         let isKept = reader.path.ancestor.number >= reader.head.triesFrom
         guard isKept || rebuilding, let reader = try inStorage(reader.listingBlocks) else {
             throw .notKept(reader.block.hash)
@@ -49,7 +49,7 @@ public struct StateTries: Sendable {
     }
 
     /// The number of nodes in memory.
-    public var nodeCount: Int { storages.values.reduce(accounts.nodeCount) { $0 + $1.nodeCount } }
+    package var nodeCount: Int { storages.values.reduce(accounts.nodeCount) { $0 + $1.nodeCount } }
 
     // MARK: Reading
 
@@ -57,7 +57,7 @@ public struct StateTries: Sendable {
     /// `RangeProof.nodes(from:through:in:)`. Keys are hashes. `body` must not change the trie.
     ///
     /// - Parameter account: the account whose storage trie is meant; nil for the account trie.
-    public mutating func withTrie<Value>(
+    package mutating func withTrie<Value>(
         of account: Hash32?, _ body: (inout MerkleTrie) throws(TrieError) -> Value
     ) throws(StateError) -> Value {
         guard let account else { return try inTrie { () throws(TrieError) in try body(&accounts) } }
@@ -72,7 +72,7 @@ public struct StateTries: Sendable {
     /// The root of the state with all changes.
     ///
     /// - Complexity: O(nodes changed since the last call).
-    public mutating func rootHash() -> Hash32 { accounts.rootHash() }
+    package mutating func rootHash() -> Hash32 { accounts.rootHash() }
 
     // MARK: Changing
 
@@ -85,7 +85,7 @@ public struct StateTries: Sendable {
     ///   - hash: the Keccak-256 hash of its address.
     ///   - slots: the changed slots.
     /// - Returns: the new storage root.
-    public mutating func update(
+    package mutating func update(
         _ account: Account?, replacing old: Account?, at hash: Hash32, slots: [SlotChange] = []
     ) throws(StateError) -> Hash32 {
         try inTrie { () throws(TrieError) in
@@ -100,7 +100,7 @@ public struct StateTries: Sendable {
 
     /// Returns the changes since the last `commit`, for `ChainStore.put(_:after:parent:isHead:into:)`. The result
     /// doesn't depend on the order of the changes.
-    public mutating func commit() -> StateDiff {
+    package mutating func commit() -> StateDiff {
         let root = accounts.rootHash()
         let changedRows: [RowKey: (old: [UInt8]?, new: [UInt8]?)] = self.rows
         // Another core sorts the rows while this one encodes the nodes.
@@ -237,15 +237,15 @@ private struct RowKey: Hashable, Comparable {
 }
 
 /// A change of a storage slot. Values are as in the storage trie: the RLP of a number, empty for 0.
-public struct SlotChange: Hashable, Sendable {
+package struct SlotChange: Hashable, Sendable {
     /// The Keccak-256 hash of the slot's 32 bytes.
-    public let hash: Hash32
+    package let hash: Hash32
     /// The present value.
-    public let old: [UInt8]
+    package let old: [UInt8]
     /// The new value.
-    public let new: [UInt8]
+    package let new: [UInt8]
 
-    public init(_ hash: Hash32, from old: [UInt8], to new: [UInt8]) {
+    package init(_ hash: Hash32, from old: [UInt8], to new: [UInt8]) {
         (self.hash, self.old, self.new) = (hash, old, new)
     }
 }

@@ -1,11 +1,11 @@
 import Chain
-public import Primitives
+package import Primitives
 
 extension MerkleTrie {
     /// The hash of the root node.
     ///
     /// - Complexity: O(nodes changed since the last call).
-    public mutating func rootHash() -> Hash32 {
+    package mutating func rootHash() -> Hash32 {
         guard root != 0 else { return .emptyTrieRoot }
         _ = hash(changedNodes(withPaths: false) { $0.referenceCount == 0 }, output: .none)
         return arena.reference(to: root).hash
@@ -17,7 +17,7 @@ extension MerkleTrie {
     /// are embedded in their parents and not returned, except the root.
     ///
     /// - Complexity: O(nodes changed since the last `commit`).
-    public mutating func commit() -> (root: Hash32, nodes: [(hash: Hash32, encoding: [UInt8])]) {
+    package mutating func commit() -> (root: Hash32, nodes: [(hash: Hash32, encoding: [UInt8])]) {
         guard root != 0 else { return (.emptyTrieRoot, []) }
         let changed: ChangedNodes = changedNodes(withPaths: false) { !$0.isStored }
         var nodes: [(hash: Hash32, encoding: [UInt8])] = []
@@ -31,13 +31,13 @@ extension MerkleTrie {
     }
 
     /// A change to a source that stores nodes by path. Nil means no node.
-    public struct NodeChange: Hashable, Sendable {
+    package struct NodeChange: Hashable, Sendable {
         /// The nibbles above the node.
-        public let path: [UInt8]
+        package let path: [UInt8]
         /// The encoding currently stored at the path.
-        public let old: [UInt8]?
+        package let old: [UInt8]?
         /// The encoding to store there.
-        public let new: [UInt8]?
+        package let new: [UInt8]?
     }
 
     /// Returns the node changes to write to the source of a trie created by `init(root:paths:)`. The result, including
@@ -47,7 +47,7 @@ extension MerkleTrie {
     /// treats the changes as stored, so the caller must write them.
     ///
     /// - Complexity: O(nodes changed since the last call).
-    public mutating func changes() -> [NodeChange] {
+    package mutating func changes() -> [NodeChange] {
         var changes: [NodeChange] = []
         func add(_ path: PackedPath, _ new: [UInt8]?, _ stored: inout [PackedPath: [UInt8]]?) {
             let old = if let new { stored?.updateValue(new, forKey: path) } else { stored?.removeValue(forKey: path) }
@@ -73,7 +73,7 @@ extension MerkleTrie {
     /// An empty trie has an empty proof. Nodes embedded in their parents are not listed separately.
     ///
     /// - Throws: `missingNode`, `malformedNode` or `sourceFailed` for a node on the path.
-    public mutating func proof(of key: [UInt8]) throws(TrieError) -> [[UInt8]] {
+    package mutating func proof(of key: [UInt8]) throws(TrieError) -> [[UInt8]] {
         _ = rootHash()
         var proof: [[UInt8]] = []
         var encoder = NodeEncoder()

@@ -8,7 +8,7 @@ extension MerkleTrie {
     ///
     /// - Parameter path: nibbles, each below 16.
     /// - Throws: `missingNode`, `malformedNode` or `sourceFailed` for a node on the path.
-    public mutating func node(at path: [UInt8]) throws(TrieError) -> [UInt8]? {
+    package mutating func node(at path: [UInt8]) throws(TrieError) -> [UInt8]? {
         guard let (index, link) = try find(path), index == root || arena.reference(to: index).isHash else { return nil }
         try resolve(index, under: link, TriePath(nibbles: path))
         var encoder = NodeEncoder()
@@ -96,7 +96,7 @@ extension MerkleTrie {
     /// The encoding of the leaf that holds an entry.
     ///
     /// - Parameter depth: the number of nibbles above the leaf.
-    public static func leaf(_ key: [UInt8], _ value: [UInt8], depth: Int) -> [UInt8] {
+    package static func leaf(_ key: [UInt8], _ value: [UInt8], depth: Int) -> [UInt8] {
         var encoder = NodeEncoder()
         key.withUnsafeBytes { key in
             value.withUnsafeBytes { encoder.leaf(path: depth..<2 * key.count, in: key, value: $0) }

@@ -6,7 +6,7 @@ extension MerkleTrie {
     /// - Throws: `missingNode`, `malformedNode` or `sourceFailed` for a node on the path, or for the remaining
     ///   sibling.
     /// - Complexity: O(length of the key).
-    public mutating func remove(_ key: [UInt8]) throws(TrieError) { try remove(key, replacing: nil) }
+    package mutating func remove(_ key: [UInt8]) throws(TrieError) { try remove(key, replacing: nil) }
 
     mutating func remove(_ key: [UInt8], replacing old: [UInt8]?) throws(TrieError) {
         var at = 0

@@ -43,7 +43,7 @@ extension MerkleTrie {
     /// Every node visited stays in memory.
     ///
     /// - Throws: `missingNode`, `malformedNode` or `sourceFailed` for a node that is visited.
-    public mutating func forEach(
+    package mutating func forEach(
         from start: [UInt8] = [], _ body: (_ key: [UInt8], _ value: ArraySlice<UInt8>) -> Bool
     ) throws(TrieError) {
         let start = start.flatMap { [$0 >> 4, $0 & 15] }

@@ -1,6 +1,6 @@
 import Chain
 import EthCrypto
-public import Primitives
+package import Primitives
 import RLP
 
 /// A Merkle-Patricia trie: entries by key, and one hash that commits to all of them.
@@ -14,7 +14,7 @@ import RLP
 ///     let (root, nodes) = trie.commit()
 ///
 /// After an error that `set` or `remove` threw, the content is unspecified: start again from the last root.
-public struct MerkleTrie: Sendable {
+package struct MerkleTrie: Sendable {
     var arena = NodeArena()
     /// The index of the root node; 0 in an empty trie.
     var root: UInt32 = 0
@@ -26,32 +26,32 @@ public struct MerkleTrie: Sendable {
     var vacated: Set<PackedPath> = []
 
     /// An empty trie.
-    public init() { source = NodeSet() }
+    package init() { source = NodeSet() }
 
     /// The trie with this root hash, whose nodes are in `source`. Nothing is read yet.
-    public init(root hash: Hash32, source: any TrieNodeSource) {
+    package init(root hash: Hash32, source: any TrieNodeSource) {
         self.source = source
         if hash != .emptyTrieRoot { root = arena.addUnresolved(hash) }
     }
 
     /// Creates a trie over a source that stores branches and extensions by path, and derives leaves from its entries.
     /// `changes()` returns what to write to that source.
-    public init(root hash: Hash32, paths source: any TrieNodeSource) {
+    package init(root hash: Hash32, paths source: any TrieNodeSource) {
         self.init(root: hash, source: source)
         stored = [:]
     }
 
     /// Whether the trie has no entries.
-    public var isEmpty: Bool { root == 0 }
+    package var isEmpty: Bool { root == 0 }
 
     /// The number of nodes in memory, including those known only by their hash.
-    public var nodeCount: Int { arena.nodes.count - 1 }
+    package var nodeCount: Int { arena.nodes.count - 1 }
 
     /// The value of `key`; nil if it has none.
     ///
     /// - Throws: `missingNode`, `malformedNode` or `sourceFailed` for a node on the path.
     /// - Complexity: O(length of the key).
-    public mutating func get(_ key: [UInt8]) throws(TrieError) -> [UInt8]? {
+    package mutating func get(_ key: [UInt8]) throws(TrieError) -> [UInt8]? {
         var at = 0
         var link = Link.root
         while case let index = self[link], index != 0 {
@@ -81,7 +81,7 @@ public struct MerkleTrie: Sendable {
     ///   value is harmless.
     /// - Throws: `missingNode`, `malformedNode` or `sourceFailed` for a node on the path.
     /// - Complexity: O(length of the key).
-    public mutating func set(
+    package mutating func set(
         _ key: [UInt8], to value: [UInt8], replacing old: [UInt8]? = nil
     ) throws(TrieError) {
         guard !value.isEmpty else {

@@ -1,13 +1,13 @@
-public import RLP
+package import RLP
 
 /// The compact encoding of a path of nibbles with its leaf flag (Yellow Paper, appendix C).
 ///
 /// The first nibble is 2 for a leaf plus 1 for an odd count; an even path has a zero nibble after it.
-public enum HexPrefix {
+package enum HexPrefix {
     /// Encodes a path.
     ///
     /// - Parameter nibbles: each below 16.
-    public static func encode(_ nibbles: some BidirectionalCollection<UInt8>, isLeaf: Bool) -> [UInt8] {
+    package static func encode(_ nibbles: some BidirectionalCollection<UInt8>, isLeaf: Bool) -> [UInt8] {
         let isOdd = nibbles.count & 1 == 1
         var rest = nibbles[...]
         var first: UInt8 = isLeaf ? 0x20 : 0
@@ -22,7 +22,7 @@ public enum HexPrefix {
     ///
     /// - Throws: `invalidValue` for a flag above 3 or a padding nibble other than 0 (go-ethereum accepts both, but then
     ///   finds that the re-encoded node has another hash).
-    public static func decode(_ bytes: ArraySlice<UInt8>) throws(RLPError) -> (nibbles: [UInt8], isLeaf: Bool) {
+    package static func decode(_ bytes: ArraySlice<UInt8>) throws(RLPError) -> (nibbles: [UInt8], isLeaf: Bool) {
         let (isLeaf, isOdd) = try flags(of: bytes)
         var nibbles: [UInt8] = []
         nibbles.reserveCapacity(bytes.count * 2)

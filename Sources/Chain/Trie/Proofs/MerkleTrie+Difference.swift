@@ -1,15 +1,15 @@
-public import Primitives
+package import Primitives
 import RLP
 
 /// The differences between a remote trie and the local one that a single remote node reveals.
-public struct NodeDifference: Sendable {
+package struct NodeDifference: Sendable {
     /// The node's children that the local trie doesn't have at their paths.
-    public fileprivate(set) var nodes: [(path: [UInt8], hash: Hash32)] = []
+    package fileprivate(set) var nodes: [(path: [UInt8], hash: Hash32)] = []
     /// The entries that the node itself holds, whether or not the local trie has them.
-    public fileprivate(set) var entries: [(key: [UInt8], value: [UInt8])] = []
+    package fileprivate(set) var entries: [(key: [UInt8], value: [UInt8])] = []
     /// Paths below which the remote trie is empty, apart from the subtree at `except`, and the local trie may have
     /// entries.
-    public fileprivate(set) var empty: [(path: [UInt8], except: [UInt8]?)] = []
+    package fileprivate(set) var empty: [(path: [UInt8], except: [UInt8]?)] = []
 }
 
 extension MerkleTrie {
@@ -22,7 +22,7 @@ extension MerkleTrie {
     ///   - encoding: the node, whose hash the caller has checked.
     ///   - path: the nibbles above the node.
     /// - Throws: `malformedNode`; `missingNode` or `sourceFailed` for a node of this trie.
-    public mutating func difference(to encoding: [UInt8], at path: [UInt8]) throws(TrieError) -> NodeDifference {
+    package mutating func difference(to encoding: [UInt8], at path: [UInt8]) throws(TrieError) -> NodeDifference {
         var difference = NodeDifference()
         do throws(RLPError) { try compare(encoding[...], at: path, &difference) } catch { throw .malformedNode(error) }
         var missing: [(path: [UInt8], hash: Hash32)] = []

@@ -1,18 +1,18 @@
 import Chain
 import EthCrypto
-public import Primitives
+package import Primitives
 import RLP
 
 /// Verifies Merkle proofs: the encoded nodes on the path from the root to one key. `MerkleTrie.proof(of:)` creates
 /// them.
-public enum Proof {
+package enum Proof {
     /// Returns the value that the proof shows for `key`, or nil if it proves that the key has none.
     ///
     /// The nodes may come in any order, though root first is fastest. Nodes off the path are ignored.
     ///
     /// - Throws: `missingNode` if a node on the path is missing, `malformedNode`.
     /// - Complexity: O(bytes of the proof); if the nodes aren't in order, also O(nodes on the path * nodes).
-    public static func verify(_ key: [UInt8], root: Hash32, nodes: [[UInt8]]) throws(TrieError) -> [UInt8]? {
+    package static func verify(_ key: [UInt8], root: Hash32, nodes: [[UInt8]]) throws(TrieError) -> [UInt8]? {
         guard root != .emptyTrieRoot else { return nil }
         let hashes = Keccak256.hashes(of: nodes)
         var expected = 0

@@ -1,7 +1,7 @@
-public import Primitives
+package import Primitives
 
 /// Range proofs, which show that given entries are all that a trie has between two keys (devp2p's caps/snap.md).
-public enum RangeProof {
+package enum RangeProof {
     /// Checks that `keys` with `values` are all the entries from `first` to the last key. Returns whether the trie has
     /// more entries after the last key.
     ///
@@ -13,7 +13,7 @@ public enum RangeProof {
     ///   embedded ones. Adjacent ranges together yield all such nodes of the trie, some of them twice.
     /// - Throws: the reason why the proof is invalid. No entry is then proven, and `receive` isn't called.
     /// - Complexity: O(entries + bytes of the proof).
-    public static func verify(
+    package static func verify(
         root: Hash32, first: [UInt8], keys: [[UInt8]], values: [[UInt8]], nodes: [[UInt8]]?,
         _ receive: ((_ path: [UInt8], _ encoding: [UInt8]) -> Void)? = nil
     ) throws(TrieError) -> Bool {
@@ -65,7 +65,7 @@ public enum RangeProof {
     /// The nodes that prove the range from `first` to `last`, each once: those on the paths of both.
     ///
     /// - Throws: `missingNode`, `malformedNode` or `sourceFailed` for a node on either path.
-    public static func nodes(
+    package static func nodes(
         from first: [UInt8], through last: [UInt8], in trie: inout MerkleTrie
     ) throws(TrieError) -> [[UInt8]] {
         let left = try trie.proof(of: first)

@@ -1,15 +1,15 @@
-public import Primitives
+package import Primitives
 import RLP
 
 /// Computes the root of a list's trie, whose keys are the RLP-encoded indices. Headers commit to their transactions,
 /// receipts and withdrawals with such roots.
-public enum OrderedTrie {
+package enum OrderedTrie {
     /// The root of the trie of `elements`.
     ///
     /// - Parameter elements: the consensus encodings, typed ones with their type byte. Empty elements, which are no
     ///   valid encoding, count as absent.
     /// - Complexity: O(bytes), with the bounded memory of a `StackTrie`.
-    public static func root(of elements: [[UInt8]]) -> Hash32 {
+    package static func root(of elements: [[UInt8]]) -> Hash32 {
         var trie = StackTrie()
         func append(_ indices: Range<Int>) {
             for index in indices where !elements[index].isEmpty {
@@ -29,7 +29,7 @@ public enum OrderedTrie {
     }
 
     /// The key of the element at `index`.
-    public static func key(of index: Int) -> [UInt8] {
+    package static func key(of index: Int) -> [UInt8] {
         var writer = RLPWriter()
         writer.write(UInt64(index))
         return writer.bytes

@@ -1,6 +1,6 @@
 import Chain
 import EthCrypto
-public import Primitives
+package import Primitives
 package import RLP
 
 /// Computes the root of entries that are added in ascending order of their keys, with memory for a few thousand nodes,
@@ -9,21 +9,21 @@ package import RLP
 /// All nodes before the newest key are final. They are buffered until there are enough to hash all nodes of a level at
 /// once (`Keccak256.hashes`), from the leaves upwards; then only their hashes are kept. Keys ascend strictly and none
 /// is a prefix of the next, as in the secure tries and the index tries.
-public struct StackTrie: Sendable {
+package struct StackTrie: Sendable {
     /// A finished node that isn't embedded in its parent.
-    public struct Node: Sendable {
+    package struct Node: Sendable {
         /// The nibbles above the node.
-        public let path: [UInt8]
+        package let path: [UInt8]
         /// The Keccak-256 hash of `encoding`.
-        public let hash: Hash32
+        package let hash: Hash32
         /// The node's RLP.
-        public let encoding: [UInt8]
+        package let encoding: [UInt8]
         /// Whether the node holds an entry.
-        public let isLeaf: Bool
+        package let isLeaf: Bool
     }
 
     /// Called with finished nodes: children before their parents, and from left to right.
-    public typealias NodeReceiver = (Node) -> Void
+    package typealias NodeReceiver = (Node) -> Void
 
     /// Whether receivers are called with leaves too.
     private let reportsLeaves: Bool
@@ -71,16 +71,16 @@ public struct StackTrie: Sendable {
     /// An empty trie.
     ///
     /// - Parameter reportsLeaves: whether receivers are called with leaves, which are three quarters of all nodes.
-    public init(reportsLeaves: Bool = true) { self.reportsLeaves = reportsLeaves }
+    package init(reportsLeaves: Bool = true) { self.reportsLeaves = reportsLeaves }
 
     /// Whether no entry was added since the start or the last `finish`.
-    public var isEmpty: Bool { value.isEmpty }
+    package var isEmpty: Bool { value.isEmpty }
 
     /// Adds an entry, whose key must be greater than all before.
     ///
     /// - Throws: `emptyValue`; `keysOutOfOrder` unless the key is greater than the previous key and doesn't begin with
     ///   it.
-    public mutating func append(
+    package mutating func append(
         _ key: [UInt8], _ value: [UInt8], _ receive: NodeReceiver? = nil
     ) throws(TrieError) {
         guard !value.isEmpty else { throw .emptyValue }
@@ -112,7 +112,7 @@ public struct StackTrie: Sendable {
     }
 
     /// Returns the root of the entries added, and empties the trie.
-    public mutating func finish(_ receive: NodeReceiver? = nil) -> Hash32 {
+    package mutating func finish(_ receive: NodeReceiver? = nil) -> Hash32 {
         guard !isEmpty else { return .emptyTrieRoot }
         if open.isEmpty, receive == nil {
             // A single entry, as in most blocks with one transaction.

@@ -1,9 +1,9 @@
-public import DevP2P
-public import Primitives
-public import RLP
+package import DevP2P
+package import Primitives
+package import RLP
 
 /// The message ids of `snap` (devp2p's caps/snap.md, EIP-8189).
-public enum SnapMessageID: UInt8, CaseIterable, Hashable, Sendable {
+package enum SnapMessageID: UInt8, CaseIterable, Hashable, Sendable {
     case getAccountRange = 0x00
     case accountRange = 0x01
     case getStorageRanges = 0x02
@@ -30,14 +30,14 @@ public enum SnapMessageID: UInt8, CaseIterable, Hashable, Sendable {
 }
 
 /// A message of `snap`, by which nodes fetch the state of a block in ranges with proofs.
-public enum SnapMessage: Sendable {
+package enum SnapMessage: Sendable {
     case request(id: UInt64, SnapRequest)
     /// A response to the request with this id: the RLP items after the id.
     case response(SnapMessageID, id: UInt64, [UInt8])
 }
 
 /// A request for a part of the state, or for block access lists. `bytes` is the soft limit on the response's size.
-public enum SnapRequest: Hashable, Sendable {
+package enum SnapRequest: Hashable, Sendable {
     /// Accounts from `origin` on, up to the first one at or after `limit`.
     case accounts(root: Hash32, origin: Hash32, limit: Hash32, bytes: UInt64)
     /// The storage slots of each account. `origin` and `limit` apply only to the first account.
@@ -49,13 +49,13 @@ public enum SnapRequest: Hashable, Sendable {
     case accessLists([Hash32], bytes: UInt64)
 
     /// The maximum number of hashes or paths that are decoded from a request; go-ethereum serves no more either.
-    public static let maxCount = 1_024
+    package static let maxCount = 1_024
 
     /// The greatest hash.
-    public static let lastHash = Hash32([UInt8](repeating: 0xff, count: 32)) ?? .zero
+    package static let lastHash = Hash32([UInt8](repeating: 0xff, count: 32)) ?? .zero
 
     /// The id of the request's message.
-    public var id: SnapMessageID {
+    package var id: SnapMessageID {
         switch self {
         case .accounts: .getAccountRange
         case .slots: .getStorageRanges
@@ -66,7 +66,7 @@ public enum SnapRequest: Hashable, Sendable {
     }
 
     /// The soft limit of the response.
-    public var bytes: UInt64 {
+    package var bytes: UInt64 {
         switch self {
         case .accounts(_, _, _, let bytes), .slots(_, _, _, _, let bytes), .codes(_, let bytes),
             .nodes(_, _, let bytes),
@@ -77,27 +77,27 @@ public enum SnapRequest: Hashable, Sendable {
 }
 
 extension SnapMessage: VersionedMessage {
-    public static func traceName(of id: UInt8) -> String? { traceName(ofCase: SnapMessageID(rawValue: id)) }
+    package static func traceName(of id: UInt8) -> String? { traceName(ofCase: SnapMessageID(rawValue: id)) }
 
-    public static func messageCount(version: UInt64) -> UInt8 { version == 1 ? 8 : 10 }
+    package static func messageCount(version: UInt64) -> UInt8 { version == 1 ? 8 : 10 }
 
-    public static func use(of id: UInt8) -> MessageUse { id & 1 == 0 ? .request : .other }
+    package static func use(of id: UInt8) -> MessageUse { id & 1 == 0 ? .request : .other }
 
-    public var id: UInt8 {
+    package var id: UInt8 {
         switch self {
         case .request(_, let request): request.id.rawValue
         case .response(let id, _, _): id.rawValue
         }
     }
 
-    public var uploadClass: UploadClass {
+    package var uploadClass: UploadClass {
         switch self {
         case .request: .control
         case .response: .serving
         }
     }
 
-    public func encode(version: UInt64, into writer: inout RLPWriter) {
+    package func encode(version: UInt64, into writer: inout RLPWriter) {
         switch self {
         case .request(let id, let request):
             writer.list { list in
@@ -112,7 +112,7 @@ extension SnapMessage: VersionedMessage {
         }
     }
 
-    public init(id: UInt8, payload: ArraySlice<UInt8>, version: UInt64) throws(WireError) {
+    package init(id: UInt8, payload: ArraySlice<UInt8>, version: UInt64) throws(WireError) {
         guard let id = SnapMessageID(rawValue: id), id.isIn(version: version) else { throw .unknownMessageID(id) }
         do throws(RLPError) {
             var reader = RLPReader(payload)

@@ -1,7 +1,7 @@
 package import Chain
-public import DevP2P
+package import DevP2P
 import EthWire
-public import Primitives
+package import Primitives
 import SansIO
 import Topics
 
@@ -83,7 +83,7 @@ extension BlockGossip {
     /// requested.
     ///
     /// - Complexity: O(transactions in the pool) for each new form, with one SipHash each.
-    public mutating func assemble(
+    package mutating func assemble(
         _ hash: Hash32, from pool: TransactionPool, _ node: inout CapabilityContext<Self>
     ) {
         // An owner that doesn't call `headersToCheck` still gets the block assembled.

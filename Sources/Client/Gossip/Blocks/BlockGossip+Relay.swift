@@ -1,13 +1,13 @@
-public import Chain
-public import DevP2P
-public import Primitives
-public import SansIO
+package import Chain
+package import DevP2P
+package import Primitives
+package import SansIO
 import Topics
 
 // Input from the owner.
 extension BlockGossip {
     /// Records transactions that have just entered the pool: other nodes may not have them yet.
-    public mutating func noteFresh(_ transactions: [Hash32], now: Instant) {
+    package mutating func noteFresh(_ transactions: [Hash32], now: Instant) {
         for hash in transactions { fresh.insert(hash, now: now) }
     }
 
@@ -15,7 +15,7 @@ extension BlockGossip {
     /// unchecked may have another body, and is replaced.
     ///
     /// - Parameter isOwn: whether this node has produced the block. Then it goes to all peers, otherwise to the mesh.
-    public mutating func publish(
+    package mutating func publish(
         _ block: Block, totalDifficulty: UInt256, isOwn: Bool = true, _ node: inout CapabilityContext<Self>
     ) {
         let hash = block.hash
@@ -46,7 +46,7 @@ extension BlockGossip {
 
     /// Relays a block that was emitted as an event, after its header, seal and body roots were checked and its parent
     /// is known. Peers get it before it is executed, which saves one execution time per hop.
-    public mutating func verified(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
+    package mutating func verified(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
         guard let block = held[hash], !block.isPushed else { return }
         held.setPushed(hash)
         seen.insert(hash, now: node.now)
@@ -61,7 +61,7 @@ extension BlockGossip {
     }
 
     /// Announces a block after its import: peers outside the mesh may then request it.
-    public mutating func accepted(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
+    package mutating func accepted(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
         guard let block = held[hash], !block.isAccepted, !block.isRejected else { return }
         verified(hash, &node)
         held.setAccepted(hash)
@@ -75,7 +75,7 @@ extension BlockGossip {
     /// If the block was assembled, the assembly may be at fault. The next form is used, or else the whole block is
     /// requested from a peer that sent a form; the valid block then shows which forms were wrong. If the block arrived
     /// whole, its sender has forged the body and is reported. Other peers that sent the same header aren't.
-    public mutating func bodyMismatched(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
+    package mutating func bodyMismatched(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
         guard let block = held.removeUnrelayed(hash) else { return }
         mesh.lost(TopicMessageID(prefixOf: hash), now: node.now)
         if block.origin?.form == nil, let liar = block.senders.first, states[liar.connection] != nil {
@@ -98,7 +98,7 @@ extension BlockGossip {
     ///   - offence: `.invalidHeader` or `.invalidBlock` for a fault that honest peers find before they relay; nil for
     ///     one that only the execution shows, because honest peers relay before it.
     ///   - peer: a peer that is known to have sent the block, even if the block is no longer held.
-    public mutating func blockRejected(
+    package mutating func blockRejected(
         _ hash: Hash32, offence: Offence?, from peer: Peer, _ node: inout CapabilityContext<Self>
     ) {
         let senders = held[hash]?.senders ?? []
@@ -114,7 +114,7 @@ extension BlockGossip {
     }
 
     /// Announces a block to peers that may have missed it, if this node can serve it. They may then request it.
-    public func announce(
+    package func announce(
         _ block: BlockID, to peers: [Peer], _ node: inout CapabilityContext<Self>
     ) {
         let isCached = mesh.isAccepted(TopicMessageID(prefixOf: block.hash))
@@ -126,7 +126,7 @@ extension BlockGossip {
     /// later.
     ///
     /// - Parameter isForGood: whether other copies of the block are to be ignored as well.
-    public mutating func forget(_ hash: Hash32, isForGood: Bool, _ node: inout CapabilityContext<Self>) {
+    package mutating func forget(_ hash: Hash32, isForGood: Bool, _ node: inout CapabilityContext<Self>) {
         if isForGood { seen.insert(hash, now: node.now) }
         guard held.removeUnrelayed(hash) != nil else { return }
         let id = TopicMessageID(prefixOf: hash)

@@ -1,9 +1,9 @@
-public import Chain
-public import DevP2P
+package import Chain
+package import DevP2P
 import EthWire
-public import Primitives
+package import Primitives
 import SansIO
-public import Topics
+package import Topics
 
 /// `blocks/1`: block gossip over a mesh of the peers that share the capability (docs/specs/blocks-1.md).
 ///
@@ -17,12 +17,12 @@ public import Topics
 ///    execution has failed.
 ///
 /// `publish` sends blocks that didn't arrive over this capability.
-public struct BlockGossip: Capability {
+package struct BlockGossip: Capability {
     /// The messages of `blocks/1`.
-    public typealias Message = BlocksMessage
+    package typealias Message = BlocksMessage
 
     /// An event for the owner of block gossip.
-    public enum Event: Sendable {
+    package enum Event: Sendable {
         /// A compact block has arrived: call `assemble` with the pool.
         case assemble(Hash32)
         /// A complete block that is new to this node, with the total difficulty that the peer claims.
@@ -37,19 +37,19 @@ public struct BlockGossip: Capability {
     }
 
     /// `blocks/1`.
-    public static let name = CapabilityName("blocks", version: 1)
+    package static let name = CapabilityName("blocks", version: 1)
     /// Messages as large as those of `eth`; 4 MiB or 256 messages buffered.
-    public static let limits = IngressLimits(
+    package static let limits = IngressLimits(
         maxMessageBytes: EthLimits.maxMessageBytes, maxBufferedBytes: 4 << 20, maxBufferedMessages: 256)
 
     /// The mesh has a single topic, which all peers share.
     static let topic = 0
 
     /// The limits of block gossip.
-    public let limits: BlockGossipLimits
+    package let limits: BlockGossipLimits
 
     /// The number of this node's head. Blocks near it are assembled and fetched here.
-    public var headNumber: UInt64 = 0 {
+    package var headNumber: UInt64 = 0 {
         didSet {
             let (lowest, isBelowZero) = headNumber.subtractingReportingOverflow(limits.fetchedBelowHead)
             if !isBelowZero { assembly.removeAll(below: lowest) }
@@ -57,10 +57,10 @@ public struct BlockGossip: Capability {
     }
 
     /// The number of bytes that may be sent now. Peers for which a block doesn't fit get an announcement instead.
-    public var availableUploadBytes = Int.max
+    package var availableUploadBytes = Int.max
 
     /// The mesh of the peers that share the capability.
-    public internal(set) var mesh: TopicMesh
+    package internal(set) var mesh: TopicMesh
     var members = MeshMembers()
     var states: [ConnectionID: PeerState] = [:]
 
@@ -84,7 +84,7 @@ public struct BlockGossip: Capability {
         var probe = RoundTripProbe()
     }
 
-    public init(limits: BlockGossipLimits = BlockGossipLimits(), mesh: TopicLimits = TopicLimits()) {
+    package init(limits: BlockGossipLimits = BlockGossipLimits(), mesh: TopicLimits = TopicLimits()) {
         self.limits = limits
         self.mesh = TopicMesh(limits: mesh)
         seen = RecentSet(capacity: max(1, limits.maxSeen))
@@ -97,12 +97,12 @@ public struct BlockGossip: Capability {
     }
 
     /// When and how often a block arrived; nil if it is unknown or forgotten.
-    public func arrival(of hash: Hash32) -> BlockArrival? { log[hash] }
+    package func arrival(of hash: Hash32) -> BlockArrival? { log[hash] }
 
     /// The arrivals of the latest blocks, in the order in which this node learned of them.
-    public var arrivals: [BlockArrival] { log.all }
+    package var arrivals: [BlockArrival] { log.all }
 
-    public mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+    package mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         func bucket(_ burst: Double, _ perSecond: Double) -> TokenBucket {
             TokenBucket(burst: burst, perSecond: perSecond, now: node.now)
         }
@@ -126,7 +126,7 @@ public struct BlockGossip: Capability {
         node.send(.getBlocks(requestID: id, []), to: peer)
     }
 
-    public mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+    package mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         states[peer.connection] = nil
         members.leave(peer, &mesh, &node)
         unchecked.removeAll(of: peer)
@@ -134,7 +134,7 @@ public struct BlockGossip: Capability {
         carryOut(&node)
     }
 
-    public mutating func received(_ message: Message, from peer: Peer, _ node: inout CapabilityContext<Self>) {
+    package mutating func received(_ message: Message, from peer: Peer, _ node: inout CapabilityContext<Self>) {
         switch message {
         case .graft where !mesh.knows(peer.connection):
             // The mesh is full.
@@ -158,7 +158,7 @@ public struct BlockGossip: Capability {
         carryOut(&node)
     }
 
-    public mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
+    package mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
         assembly.deadlineReached(now: node.now)
         carryOutAssembly(&node)
         mesh.deadlineReached(now: node.now, random: &node.random)

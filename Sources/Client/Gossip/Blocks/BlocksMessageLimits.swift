@@ -1,7 +1,7 @@
 /// The limits on messages of `blocks/1`, in addition to `EthLimits` for blocks and `TopicLimits` for lists of ids.
-public enum BlocksMessageLimits {
+package enum BlocksMessageLimits {
     /// The maximum number of blocks in one announcement.
-    public static let maxAnnounced = 256
+    package static let maxAnnounced = 256
     /// The maximum number of blocks in one request, and in its response.
-    public static let maxRequested = 16
+    package static let maxRequested = 16
 }

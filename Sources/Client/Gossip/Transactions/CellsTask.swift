@@ -1,9 +1,9 @@
-public import Chain
-public import EthWire
+package import Chain
+package import EthWire
 import Primitives
 
 /// A request for cells of blobs in the pool (eth/72), to be answered on a worker thread.
-public struct CellsTask: Sendable {
+package struct CellsTask: Sendable {
     /// Bounds the duration of the job. A blob's erasure code takes milliseconds to compute, however few of its cells are
     /// requested, so the size of the response is no such bound.
     private static let maxExtendedBlobs: Int = 32
@@ -24,7 +24,7 @@ public struct CellsTask: Sendable {
     }
 
     /// The maximum size of the response, in bytes.
-    public var bytes: Int {
+    package var bytes: Int {
         let blobs = transactions.reduce(0) { $0 + ($1.sidecar?.blobs.count ?? 0) }
         return blobs * cells.count * BlobSidecar.bytesPerCell
     }
@@ -35,7 +35,7 @@ public struct CellsTask: Sendable {
     /// - Parameters:
     ///   - verifier: computes cells; nil only if there are no transactions.
     ///   - maxBytes: the size up to which the response is filled.
-    public func answer(verifier: (any BlobVerifier)?, maxBytes: Int) -> EthMessage {
+    package func answer(verifier: (any BlobVerifier)?, maxBytes: Int) -> EthMessage {
         var response: (hashes: [Hash32], groups: [[ArraySlice<UInt8>]]) = ([], [])
         var count = 0
         let limit = min(EthLimits.maxCells, maxBytes / BlobSidecar.bytesPerCell)

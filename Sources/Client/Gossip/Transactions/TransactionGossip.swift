@@ -1,8 +1,8 @@
 import Chain
-public import DevP2P
-public import EthWire
-public import Primitives
-public import SansIO
+package import DevP2P
+package import EthWire
+package import Primitives
+package import SansIO
 
 /// Propagates transactions: in full to some of the peers, as hashes to the others. It also fetches announced
 /// transactions.
@@ -13,25 +13,25 @@ public import SansIO
 ///
 /// An *offer* (an announced or pushed transaction) that can't be handled at once isn't lost. It waits in its peer's
 /// backlog, or in `DeferredTransactions` once the pool has refused it. `Rebroadcast` repairs losses at other nodes.
-public struct TransactionGossip: Sendable {
+package struct TransactionGossip: Sendable {
     /// The limits of transaction gossip.
-    public let limits: TransactionGossipLimits
+    package let limits: TransactionGossipLimits
 
     /// Whether transactions are accepted. False during a sync, when they can't be validated. Their hashes are kept, and
     /// fetched afterwards.
-    public var isAccepting: Bool {
+    package var isAccepting: Bool {
         get { !egress.isSyncing }
         set { egress.isSyncing = !newValue }
     }
 
     /// Whether blob transactions are accepted, and their cells served. Set it only if the node has a blob verifier.
-    public var takesBlobs: Bool {
+    package var takesBlobs: Bool {
         get { cells.isEnabled }
         set { cells.isEnabled = newValue }
     }
 
     /// The number of bytes that may be sent now. At zero, transactions are only announced, and responses are short.
-    public var availableUploadBytes: Int {
+    package var availableUploadBytes: Int {
         get { egress.availableUploadBytes }
         set { egress.availableUploadBytes = newValue }
     }
@@ -56,7 +56,7 @@ public struct TransactionGossip: Sendable {
     var actions = Outbox<TransactionGossipAction>()
     var flowChanges: Outbox<(peer: Peer, isPaused: Bool)> = Outbox()
 
-    public init(localID: NodeID, random: NodeRandom, limits: TransactionGossipLimits = TransactionGossipLimits()) {
+    package init(localID: NodeID, random: NodeRandom, limits: TransactionGossipLimits = TransactionGossipLimits()) {
         var random = random
         self.limits = limits
         let secret: SipHash = SipHash(random: &random)
@@ -70,19 +70,19 @@ public struct TransactionGossip: Sendable {
     }
 
     /// Removes and returns the actions since the last call.
-    public mutating func takeActions() -> [TransactionGossipAction] { actions.drain() }
+    package mutating func takeActions() -> [TransactionGossipAction] { actions.drain() }
 
     /// Removes and returns the peers from which reading must pause or may resume (backpressure).
     package mutating func takeFlowChanges() -> [(peer: Peer, isPaused: Bool)] { flowChanges.drain() }
 
     /// When to call `deadlineReached` next; nil for never.
-    public var deadline: Instant? {
+    package var deadline: Instant? {
         let fetch: Instant? = .earliest(fetcher.deadline, cells.deadline, peers.shortIDs.deadline)
         return .earliest(.earliest(fetch, egress.deadline), peers.retryDue, rebroadcast?.deadline)
     }
 
     /// Sends waiting transactions and announcements, requests what is due, and handles timeouts.
-    public mutating func deadlineReached(pool: TransactionPool, now: Instant) {
+    package mutating func deadlineReached(pool: TransactionPool, now: Instant) {
         if let due = peers.retryDue, due <= now { retry(pool: pool, now: now) }
         peers.shortIDs.deadlineReached(slack: fetcher.pushDelay.slack, now: now)
         advanceFetches(now: now)
@@ -93,7 +93,7 @@ public struct TransactionGossip: Sendable {
     }
 
     /// Adds a peer whose Status has been accepted, and begins to announce the whole pool to it.
-    public mutating func peerJoined(_ peer: Peer, pool: TransactionPool, now: Instant) {
+    package mutating func peerJoined(_ peer: Peer, pool: TransactionPool, now: Instant) {
         peerJoined(peer, head: nil, pool: pool, now: now)
     }
 
@@ -107,7 +107,7 @@ public struct TransactionGossip: Sendable {
     }
 
     /// Removes a peer that has disconnected.
-    public mutating func peerLeft(_ peer: Peer, now: Instant) {
+    package mutating func peerLeft(_ peer: Peer, now: Instant) {
         peers.remove(peer)
         egress.schedule.peersChanged(peers)
         fetcher.peerLeft(peer)
@@ -118,7 +118,7 @@ public struct TransactionGossip: Sendable {
 
     /// Sends and announces transactions that have become ready in the pool. Blob transactions, large ones and unchecked
     /// ones (`TransactionPool.relay`) are only announced.
-    public mutating func added(_ hashes: [Hash32], pool: TransactionPool, now: Instant) {
+    package mutating func added(_ hashes: [Hash32], pool: TransactionPool, now: Instant) {
         guard !hashes.isEmpty else { return }
         rebroadcast?.arm(now: now)
         sweepKnowledge(pool: pool)
@@ -140,7 +140,7 @@ public struct TransactionGossip: Sendable {
     ///
     /// - Parameter peer: the peer that sent it. It is penalized for a transaction that can never be valid, and for many
     ///   that can't be paid for at the head that it claims.
-    public mutating func validated(_ hash: Hash32, error: PoolError?, from peer: Peer?, now: Instant) {
+    package mutating func validated(_ hash: Hash32, error: PoolError?, from peer: Peer?, now: Instant) {
         let check: (bytes: Int, head: Hash32?)? = validating.removeValue(forKey: hash)
         if !(error?.isTemporary ?? false) { deferred.remove(hash, now: now) }
         if let error, !error.isTemporary, !error.allowsOtherCopy { refused.insert(hash, now: now) }
@@ -169,7 +169,7 @@ public struct TransactionGossip: Sendable {
     }
 
     /// Records transactions that are now in blocks.
-    public mutating func included(_ hashes: [Hash32], now: Instant) {
+    package mutating func included(_ hashes: [Hash32], now: Instant) {
         for hash in hashes {
             included.insert(hash, now: now)
             fetcher.forget(hash)
@@ -180,7 +180,7 @@ public struct TransactionGossip: Sendable {
     /// Handles a message if it belongs to transaction gossip.
     ///
     /// - Returns: false for other messages.
-    public mutating func received(
+    package mutating func received(
         _ message: EthMessage, from peer: Peer, pool: TransactionPool, now: Instant
     ) -> Bool {
         guard let index = peers.index(of: peer) else { return message.isTransactionGossip }

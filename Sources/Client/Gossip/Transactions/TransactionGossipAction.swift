@@ -1,9 +1,9 @@
-public import Chain
-public import DevP2P
-public import EthWire
+package import Chain
+package import DevP2P
+package import EthWire
 
 /// An action that the owner of transaction gossip must perform.
-public enum TransactionGossipAction: Sendable {
+package enum TransactionGossipAction: Sendable {
     /// Send the same message to several peers.
     case send(EthMessage, to: [Peer])
     /// Recover the senders, read their accounts, add the transactions to the pool, and call `validated` with each

@@ -42,7 +42,7 @@ extension BlockDownloader {
     }
 
     /// Whether a peer claims a better chain, but has failed to deliver it.
-    public var isInDoubt: Bool {
+    package var isInDoubt: Bool {
         peers.values.claimants.contains { entry in
             entry.failures > 0
                 && (entry.claimedLead(over: local, slack: limits.behindSlack).map { $0 > .zero } ?? false)

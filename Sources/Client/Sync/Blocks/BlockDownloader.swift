@@ -1,10 +1,10 @@
-public import BlockImport
-public import Chain
-public import DevP2P
-public import EthWire
-public import Primitives
-public import SansIO
-public import Storage
+package import BlockImport
+package import Chain
+package import DevP2P
+package import EthWire
+package import Primitives
+package import SansIO
+package import Storage
 
 /// Downloads the best chain that peers have.
 ///
@@ -24,7 +24,7 @@ public import Storage
 /// `DownloadLimits` bound the memory. Headers are only checked to be linked. The consensus engine validates them when
 /// they are imported, a few at a time, so a dishonest peer can make this node fetch at most one queue of useless
 /// blocks.
-public struct BlockDownloader: Sendable {
+package struct BlockDownloader: Sendable {
     /// What a running task is for.
     enum TaskContext: Sendable {
         case head
@@ -72,7 +72,7 @@ public struct BlockDownloader: Sendable {
     /// - Parameters:
     ///   - genesis: the hash of block 0, which all peers share.
     ///   - head: the head of the local chain.
-    public init(genesis: Hash32, head: ChainHead, limits: DownloadLimits = .standard, random: NodeRandom) {
+    package init(genesis: Hash32, head: ChainHead, limits: DownloadLimits = .standard, random: NodeRandom) {
         self.limits = limits
         known = KnownHeads(genesis: genesis)
         local = head
@@ -85,7 +85,7 @@ public struct BlockDownloader: Sendable {
     ///
     /// It is reported once `graceGap` blocks of a peer were valid and more are to come. Headers alone prove nothing,
     /// and a peer that can't seal blocks must not be able to make this node believe that it is behind.
-    public var progress: DownloadProgress? {
+    package var progress: DownloadProgress? {
         guard let session, session.isAnnounced else { return nil }
         return DownloadProgress(current: local.number, target: max(session.target, local.number))
     }
@@ -103,18 +103,18 @@ public struct BlockDownloader: Sendable {
     }
 
     /// The sync peer.
-    public var followedPeer: Peer? { session?.syncPeer }
+    package var followedPeer: Peer? { session?.syncPeer }
 
     /// Whether blocks are being downloaded or imported.
     package var isFetching: Bool { session?.hasQueuedBlocks ?? false }
 
     /// The number and size in bytes of the blocks in memory, queued or being imported.
-    public var held: (blocks: Int, bytes: Int) {
+    package var held: (blocks: Int, bytes: Int) {
         (queue.count + (importing?.count ?? 0), queue.bytes + queue.retained.bytes + (importing?.bytes ?? 0))
     }
 
     /// When to call `deadlineReached` next, besides the scheduler's deadline; nil for never.
-    public var deadline: Instant? {
+    package var deadline: Instant? {
         var earliest: Instant?
         func note(_ deadline: Instant?) {
             if let deadline { earliest = min(earliest ?? deadline, deadline) }
@@ -128,12 +128,12 @@ public struct BlockDownloader: Sendable {
     }
 
     /// Removes and returns the actions since the last call, in order.
-    public mutating func takeActions() -> [DownloadAction] { outbox.drain() }
+    package mutating func takeActions() -> [DownloadAction] { outbox.drain() }
 
     // MARK: Events
 
     /// Adds a peer that has sent its Status.
-    public mutating func peerJoined(_ peer: Peer, head: PeerHead, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func peerJoined(_ peer: Peer, head: PeerHead, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard peers[peer.connection] == nil else { return }
         nextProbe = nextProbe ?? now + limits.probeInterval
         scheduler.add(eth: peer)
@@ -146,7 +146,7 @@ public struct BlockDownloader: Sendable {
     }
 
     /// Removes a peer that has disconnected. Its pending requests are reassigned.
-    public mutating func peerLeft(_ peer: Peer, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func peerLeft(_ peer: Peer, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard peers.removeValue(forKey: peer.connection) != nil else { return }
         order.removeAll { $0 == peer.connection }
         polled.removeAll { $0 == peer.connection }
@@ -162,7 +162,7 @@ public struct BlockDownloader: Sendable {
     ///     this block, and its parent is unknown here. Otherwise gossip gets some time first.
     ///   - isOnlyHash: whether the peer has sent only the hash, and nothing else will request the block. Then gossip
     ///     gets less time.
-    public mutating func headChanged(
+    package mutating func headChanged(
         of peer: Peer, to head: PeerHead, isWanted: Bool = false, isOnlyHash: Bool = false, now: Instant,
         _ scheduler: inout DownloadScheduler
     ) {
@@ -184,19 +184,19 @@ public struct BlockDownloader: Sendable {
     }
 
     /// Records a new local head, from gossip or sealing.
-    public mutating func localHeadChanged(_ head: ChainHead, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func localHeadChanged(_ head: ChainHead, now: Instant, _ scheduler: inout DownloadScheduler) {
         setLocal(head, now)
         proceed(now, &scheduler)
     }
 
     /// Changes the number of the last block to download.
-    public mutating func setLastBlock(_ number: UInt64, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func setLastBlock(_ number: UInt64, now: Instant, _ scheduler: inout DownloadScheduler) {
         limits.lastBlock = number
         proceed(now, &scheduler)
     }
 
     /// Handles a change of the system clock. Peers that sent future blocks may be retried at once.
-    public mutating func clockSet(_ wall: WallClock, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func clockSet(_ wall: WallClock, now: Instant, _ scheduler: inout DownloadScheduler) {
         self.wall = wall
         for id in order where peers[id]?.hasFutureBlock == true {
             peers[id]?.hasFutureBlock = false
@@ -221,7 +221,7 @@ public struct BlockDownloader: Sendable {
     }
 
     /// Handles a BlockHeaders message.
-    public mutating func headersReceived(
+    package mutating func headersReceived(
         _ headers: EncodedList<Header>, requestID: UInt64, from peer: Peer, now: Instant,
         _ scheduler: inout DownloadScheduler
     ) {
@@ -238,7 +238,7 @@ public struct BlockDownloader: Sendable {
     }
 
     /// Handles a BlockBodies message.
-    public mutating func bodiesReceived(
+    package mutating func bodiesReceived(
         _ bodies: EncodedList<BlockBody>, requestID: UInt64, from peer: Peer, now: Instant,
         _ scheduler: inout DownloadScheduler
     ) {
@@ -249,8 +249,9 @@ public struct BlockDownloader: Sendable {
     }
 
     /// Handles the result of a `run` action.
-    public mutating func taskCompleted(_ result: DownloadTaskResult, now: Instant, _ scheduler: inout DownloadScheduler)
-    {
+    package mutating func taskCompleted(
+        _ result: DownloadTaskResult, now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         guard let context = tasks.removeValue(forKey: result.id) else { return }
         switch (context, result.outcome) {
         case (.head, .found(let isKnown)): headChecked(isKnown, now, &scheduler)
@@ -271,7 +272,7 @@ public struct BlockDownloader: Sendable {
     }
 
     /// Handles the result of an `importBlocks` action.
-    public mutating func importCompleted(
+    package mutating func importCompleted(
         _ id: UInt64, _ outcome: ImportOutcome, now: Instant, _ scheduler: inout DownloadScheduler
     ) {
         guard let done = importing, done.id == id else { return }
@@ -287,7 +288,7 @@ public struct BlockDownloader: Sendable {
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.
-    public mutating func deadlineReached(now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func deadlineReached(now: Instant, _ scheduler: inout DownloadScheduler) {
         scheduler.expire(now: now)
         proceed(now, &scheduler)
     }

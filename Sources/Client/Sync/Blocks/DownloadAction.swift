@@ -1,9 +1,9 @@
-public import Chain
-public import DevP2P
-public import EthWire
+package import Chain
+package import DevP2P
+package import EthWire
 
 /// An action for the downloader's owner to perform, in order.
-public enum DownloadAction: Sendable {
+package enum DownloadAction: Sendable {
     /// Send GetBlockHeaders or GetBlockBodies, in the peer's version of `eth`.
     case send(EthMessage, to: Peer)
     /// Run a task on a worker thread, then call `taskCompleted`.

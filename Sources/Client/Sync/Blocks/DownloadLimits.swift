@@ -1,70 +1,70 @@
 /// The limits and timeouts of a download.
-public struct DownloadLimits: Sendable, Hashable {
+package struct DownloadLimits: Sendable, Hashable {
     /// The number of the last block to download.
-    public var lastBlock = UInt64.max
+    package var lastBlock = UInt64.max
     /// The number of headers per request: 192 as in go-ethereum, which every implementation serves.
-    public var headersPerRequest = 192
+    package var headersPerRequest = 192
     /// The maximum number of bodies per request.
-    public var bodiesPerRequest = 128
+    package var bodiesPerRequest = 128
     /// The number of bodies in a peer's first request. Good responses increase it.
-    public var initialBodiesPerRequest = 16
+    package var initialBodiesPerRequest = 16
     /// The number of local headers that the first request covers. A shallower fork needs no further request.
-    public var overlap: UInt64 = 32
+    package var overlap: UInt64 = 32
     /// The number of headers that each further request of the ancestor search compares.
-    public var searchPoints: UInt64 = 128
+    package var searchPoints: UInt64 = 128
     /// The maximum number of blocks between the local head and the last accepted header.
-    public var maxQueuedBlocks = 2_048
+    package var maxQueuedBlocks = 2_048
     /// The maximum size of headers and bodies in memory, in bytes, including those being imported. Each pending request
     /// may exceed it by one response.
-    public var maxQueuedBytes = 64 << 20
+    package var maxQueuedBytes = 64 << 20
     /// The minimum of the estimated size of a body, in bytes.
-    public var minBodyEstimate = 1_024
+    package var minBodyEstimate = 1_024
     /// The maximum number of pending requests for bodies, without those that other peers have taken over.
-    public var maxBodyRequests = 16
+    package var maxBodyRequests = 16
     /// The maximum number of blocks per import.
-    public var maxImportBlocks = 64
+    package var maxImportBlocks = 64
     /// The maximum size of the blocks per import, in bytes.
-    public var maxImportBytes = 8 << 20
+    package var maxImportBytes = 8 << 20
     /// The timeout of a request for headers.
-    public var headersTimeout: Duration = .seconds(5)
+    package var headersTimeout: Duration = .seconds(5)
     /// How long a request for headers may take before the downloader switches to another peer, if there is one: enough
     /// for 115 KB at 1 Mbit/s. It doubles with each consecutive failure of the peer, so that slow links get their turn,
     /// but only after peers with fewer failures.
-    public var headersPatience: Duration = .milliseconds(1_500)
+    package var headersPatience: Duration = .milliseconds(1_500)
     /// The least time for which a request for bodies is awaited before another peer is asked for it too: enough for 2 MiB, the limit of
     /// a response, at 8 Mbit/s.
-    public var bodiesPatience: Duration = .seconds(2)
+    package var bodiesPatience: Duration = .seconds(2)
     /// The timeout of a request for bodies.
-    public var bodiesTimeout: Duration = .seconds(8)
+    package var bodiesTimeout: Duration = .seconds(8)
     /// How long the queue may wait for a body that the sync peer doesn't deliver either, before the downloader
     /// switches to another peer, if there is one: enough to try the sync peer and one other. It doubles like
     /// `headersPatience`.
-    public var stallPatience: Duration = .seconds(4)
+    package var stallPatience: Duration = .seconds(4)
     /// How long gossip may take to deliver an announced block before it is requested.
-    public var announceGrace: Duration = .seconds(2)
+    package var announceGrace: Duration = .seconds(2)
     /// The same for a block that only the downloader would request. go-ethereum's fetcher of announced blocks waits as
     /// long (arriveTimeout).
-    public var hashGrace: Duration = .milliseconds(500)
+    package var hashGrace: Duration = .milliseconds(500)
     /// A peer whose head is this many blocks ahead is asked at once. Progress is reported from this many valid blocks
     /// on.
-    public var graceGap: UInt64 = 8
+    package var graceGap: UInt64 = 8
     /// How many blocks shorter than the local chain a peer's branch may be to be fetched, if the peer sends no total
     /// difficulty.
-    public var behindSlack: UInt64 = 128
+    package var behindSlack: UInt64 = 128
     /// The back-off after a peer's failure. It doubles with each consecutive failure, up to `maxBackOff`.
-    public var backOff: Duration = .seconds(5)
+    package var backOff: Duration = .seconds(5)
     /// The maximum of `backOff`.
-    public var maxBackOff: Duration = .seconds(300)
+    package var maxBackOff: Duration = .seconds(300)
 
     /// The interval at which peers that claim no better chain are probed for one, once the local head has been
     /// unchanged for this long. Peers that don't announce blocks are probed unless they are far behind. The others are
     /// probed only after peers with better claims have failed to deliver, because their own claims may be outdated: a
     /// peer announces each block to some peers only, so this node may receive only false claims.
-    public var probeInterval: Duration = .seconds(2)
+    package var probeInterval: Duration = .seconds(2)
     /// The number of local headers that a probe covers. It is small, because most probes find nothing.
-    public var probeOverlap: UInt64 = 2
+    package var probeOverlap: UInt64 = 2
 
-    public init() {}
+    package init() {}
 
     /// Returns `first`, doubled for each consecutive failure, up to `limit`.
     func patience(_ first: Duration, upTo limit: Duration, failures: Int) -> Duration {
@@ -85,5 +85,5 @@ public struct DownloadLimits: Sendable, Hashable {
     }
 
     /// The defaults.
-    public static let standard = DownloadLimits()
+    package static let standard = DownloadLimits()
 }

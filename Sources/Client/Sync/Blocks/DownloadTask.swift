@@ -3,12 +3,12 @@ import DevP2P
 import EthWire
 import KeyValue
 import Primitives
-public import Storage
+package import Storage
 
 /// Work for a worker thread: reads the store, or decodes and hashes a response.
 ///
 /// Pass the result of `run` to `BlockDownloader.taskCompleted`.
-public struct DownloadTask: Sendable {
+package struct DownloadTask: Sendable {
     enum Work: Sendable {
         /// Checks whether the store has this block.
         case find(Hash32)
@@ -24,7 +24,7 @@ public struct DownloadTask: Sendable {
     /// Runs the task.
     ///
     /// - Complexity: decodes and hashes one response, of at most 10 MiB.
-    public func run(on chain: ChainStore) -> DownloadTaskResult {
+    package func run(on chain: ChainStore) -> DownloadTaskResult {
         do throws(StorageError) {
             return DownloadTaskResult(id: id, outcome: try outcome(chain))
         } catch {
@@ -62,7 +62,7 @@ public struct DownloadTask: Sendable {
 }
 
 /// The result of a `DownloadTask`.
-public struct DownloadTaskResult: Sendable {
+package struct DownloadTaskResult: Sendable {
     enum Outcome: Sendable {
         case found(Bool)
         case headers([Header], [Hash32], known: Int?)

@@ -1,4 +1,4 @@
-public import DevP2P
+package import DevP2P
 import Primitives
 import SansIO
 import Storage
@@ -56,7 +56,7 @@ struct PeerClaim: Sendable {
 
 extension BlockDownloader {
     /// The head of a peer's chain as announced; nil for an unknown peer.
-    public func head(of peer: Peer) -> PeerHead? { peers[peer.connection]?.head }
+    package func head(of peer: Peer) -> PeerHead? { peers[peer.connection]?.head }
 
     /// Whether a peer claims a better chain than the local one.
     package func claimsBetterChain(_ peer: Peer) -> Bool {
@@ -68,7 +68,9 @@ extension BlockDownloader {
     package mutating func poll(_ peer: Peer) { polled.append(peer.connection) }
 
     /// Records the lowest block whose body a peer has. It isn't asked for older ones.
-    public mutating func earliestChanged(of peer: Peer, to number: UInt64) { peers[peer.connection]?.earliest = number }
+    package mutating func earliestChanged(of peer: Peer, to number: UInt64) {
+        peers[peer.connection]?.earliest = number
+    }
 }
 
 extension Collection<PeerClaim> {

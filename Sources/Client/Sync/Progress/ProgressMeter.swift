@@ -1,10 +1,10 @@
 import DequeModule
-public import SansIO
+package import SansIO
 
 /// Measures the rate of a download over the last minute.
 ///
 /// An average since the start would hide that a download has become slow, or has stalled.
-public struct ProgressMeter: Sendable {
+package struct ProgressMeter: Sendable {
     private static let window = Duration.seconds(60)
     private static let interval = Duration.seconds(2)
     /// A shorter span gives no meaningful rate.
@@ -13,10 +13,10 @@ public struct ProgressMeter: Sendable {
     private var samples = Deque<(at: Instant, done: UInt64)>()
     private var latest: (done: UInt64, total: UInt64)?
 
-    public init() {}
+    package init() {}
 
     /// Records the progress. Nil, or less progress than before, ends the measurement: a different download has begun.
-    public mutating func note(_ progress: (done: UInt64, total: UInt64)?, now: Instant) {
+    package mutating func note(_ progress: (done: UInt64, total: UInt64)?, now: Instant) {
         if let latest, let progress, progress.done < latest.done { samples = [] }
         latest = progress
         guard let progress else {
@@ -29,7 +29,7 @@ public struct ProgressMeter: Sendable {
     }
 
     /// The progress; nil if nothing is downloaded.
-    public func phase(_ kind: SyncPhase.Kind, now: Instant) -> SyncPhase? {
+    package func phase(_ kind: SyncPhase.Kind, now: Instant) -> SyncPhase? {
         guard let latest else { return nil }
         var phase = SyncPhase(kind: kind, done: latest.done, total: latest.total)
         if let first = samples.first, now - first.at >= Self.minSpan {

@@ -1,9 +1,9 @@
-public import Chain
+package import Chain
 import DequeModule
-public import DevP2P
-public import EthWire
+package import DevP2P
+package import EthWire
 import Primitives
-public import SansIO
+package import SansIO
 import Storage
 
 /// Downloads bodies, receipts or access lists of blocks whose headers are known.
@@ -14,9 +14,9 @@ import Storage
 /// has its own downloader. It resumes after a restart.
 ///
 /// Sans-IO, like `BlockDownloader`: it appends actions and never reads the store.
-public struct RecordDownloader: Sendable {
+package struct RecordDownloader: Sendable {
     /// An action for the owner to perform, in order.
-    public enum Action: Sendable {
+    package enum Action: Sendable {
         case send(EthMessage, to: Peer)
         /// Send a `snap` request: snap/2 has access lists too.
         case ask(SnapMessage, of: Peer)
@@ -78,15 +78,15 @@ public struct RecordDownloader: Sendable {
     }
 
     /// Removes and returns the actions since the last call, in order.
-    public mutating func takeActions() -> [Action] { outbox.drain() }
+    package mutating func takeActions() -> [Action] { outbox.drain() }
 
     var hasActions: Bool { !outbox.isEmpty }
 
     /// All wanted blocks before this one in download order have their records; nil before the first look-up.
-    public var firstMissing: UInt64? { next.map { order.earlier($0, missing.first?.block.number ?? $0) } }
+    package var firstMissing: UInt64? { next.map { order.earlier($0, missing.first?.block.number ?? $0) } }
 
     /// How many of the wanted blocks have their records; nil if all have, or if it isn't known yet.
-    public var progress: (done: UInt64, total: UInt64)? {
+    package var progress: (done: UInt64, total: UInt64)? {
         guard let first = firstMissing, first <= wanted.last else { return nil }
         return (max(first, wanted.first) - wanted.first, wanted.count)
     }
@@ -95,7 +95,7 @@ public struct RecordDownloader: Sendable {
     ///
     /// - Parameter changed: the number of the first block that a reorg has replaced; nil if there was none. With
     ///   `newestFirst`, a number above all blocks, such as `.max - 1`, restarts the look-up from the top.
-    public mutating func wantedChanged(
+    package mutating func wantedChanged(
         to wanted: WantedBlocks, changed: UInt64? = nil, now: Instant, _ scheduler: inout DownloadScheduler
     ) {
         if let changed, order == .newestFirst || changed <= self.wanted.last { rescan(from: changed) }
@@ -109,7 +109,7 @@ public struct RecordDownloader: Sendable {
 
     /// Requests the records of these blocks before all others, once. They may not be canonical, and no peer may have
     /// them: call it again until they are stored. Blocks of an earlier call that weren't requested yet are forgotten.
-    public mutating func fetch(_ blocks: [BlockID], now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func fetch(_ blocks: [BlockID], now: Instant, _ scheduler: inout DownloadScheduler) {
         urgent.removeAll { $0.request == nil }
         let requested = Set(urgent.map(\.block) + missing.filter { $0.request != nil }.map(\.block))
         urgent += blocks.filter { !requested.contains($0) }.map { Missing(block: $0) }
@@ -123,7 +123,7 @@ public struct RecordDownloader: Sendable {
     }
 
     /// Handles a response.
-    public mutating func received(
+    package mutating func received(
         _ records: EncodedRecords, requestID: UInt64, from peer: Peer, now: Instant,
         _ scheduler: inout DownloadScheduler
     ) {
@@ -144,7 +144,7 @@ public struct RecordDownloader: Sendable {
     }
 
     /// Handles the result of a `run` action.
-    public mutating func taskCompleted(_ result: RecordTask.Result, now: Instant, _ scheduler: inout DownloadScheduler)
+    package mutating func taskCompleted(_ result: RecordTask.Result, now: Instant, _ scheduler: inout DownloadScheduler)
     {
         switch result.outcome {
         case .missing(let blocks, let next):

@@ -1,13 +1,13 @@
-public import Chain
-public import EthWire
+package import Chain
+package import EthWire
 import KeyValue
 import Primitives
-public import RLP
+package import RLP
 import SansIO
 import Storage
 
 /// The records of a block that its header commits to, so that any peer can send them.
-public enum RecordKind: Sendable {
+package enum RecordKind: Sendable {
     /// Transactions, ommers and withdrawals.
     case bodies
     /// Transaction receipts; the header has their root.
@@ -51,7 +51,7 @@ public enum RecordKind: Sendable {
 }
 
 /// The records in a response.
-public enum EncodedRecords: Sendable {
+package enum EncodedRecords: Sendable {
     case bodies(EncodedList<BlockBody>)
     case receipts(EncodedReceipts)
     case accessLists(EncodedItems)
@@ -60,7 +60,7 @@ public enum EncodedRecords: Sendable {
     ///
     /// - Parameter items: the RLP items after the request id.
     /// - Throws: if they aren't one list.
-    public init(accessLists items: [UInt8]) throws(RLPError) {
+    package init(accessLists items: [UInt8]) throws(RLPError) {
         var reader = RLPReader(items)
         self = .accessLists(try EncodedItems(from: &reader, limit: EthLimits.maxAccessLists))
         try reader.expectEnd()
@@ -95,17 +95,17 @@ struct PartialReceipts: Sendable {
 }
 
 /// The blocks whose records a node keeps.
-public struct WantedBlocks: Hashable, Sendable {
+package struct WantedBlocks: Hashable, Sendable {
     /// The lowest number. Block 0 is never wanted.
-    public var first: UInt64
+    package var first: UInt64
     /// The highest number.
-    public var last: UInt64
+    package var last: UInt64
     /// The numbers of the blocks that are on the trusted chain, and may not be canonical yet.
-    public var trusted: Range<UInt64>
+    package var trusted: Range<UInt64>
     /// The blocks that are left to history backfill.
     package var skipped: [Range<UInt64>] = []
 
-    public init(first: UInt64 = 1, last: UInt64, trusted: Range<UInt64> = 0..<0) {
+    package init(first: UInt64 = 1, last: UInt64, trusted: Range<UInt64> = 0..<0) {
         (self.first, self.last, self.trusted) = (max(1, first), last, trusted)
     }
 

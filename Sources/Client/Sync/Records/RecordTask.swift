@@ -1,12 +1,12 @@
 import Chain
 import KeyValue
 import Primitives
-public import Storage
+package import Storage
 
 /// Work for a worker thread: looks up blocks without a record, or checks and stores records.
 ///
 /// Pass the result of `run` to `RecordDownloader.taskCompleted`.
-public struct RecordTask: Sendable {
+package struct RecordTask: Sendable {
     enum Work: Sendable {
         /// `from` is nil for the first block without a record, as the store knows it. All blocks below `done` have theirs.
         case lookUp(WantedBlocks, from: UInt64?, done: UInt64?)
@@ -16,7 +16,7 @@ public struct RecordTask: Sendable {
     }
 
     /// The result of a task.
-    public struct Result: Sendable {
+    package struct Result: Sendable {
         enum Outcome: Sendable {
             /// Blocks without a record, and the number of the next block to look up.
             case missing([BlockID], next: UInt64)
@@ -48,7 +48,7 @@ public struct RecordTask: Sendable {
     let work: Work
 
     /// Runs the task.
-    public func run(on chain: ChainStore) -> Result {
+    package func run(on chain: ChainStore) -> Result {
         do throws(StorageError) { return Result(outcome: try outcome(chain)) } catch {
             guard case .check(_, _, let request) = work else { return Result(outcome: .failed(error, nil)) }
             return Result(outcome: .failed(error, request))

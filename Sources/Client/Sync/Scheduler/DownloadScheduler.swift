@@ -1,4 +1,4 @@
-public import DevP2P
+package import DevP2P
 import EthWire
 import SansIO
 
@@ -8,7 +8,7 @@ import SansIO
 ///     ask --> pending -- receive --> the downloader checks the response -- finish
 ///     pending -- late --> released: its work is open to other peers, and its response still counts
 ///     pending -- timeout --> released, and remembered for a late response
-public struct DownloadScheduler: Sendable {
+package struct DownloadScheduler: Sendable {
     struct PeerRecord: Sendable {
         /// The peer with its version of each protocol; nil if it doesn't share that one.
         var eth: Peer?
@@ -75,7 +75,7 @@ public struct DownloadScheduler: Sendable {
     private var lastID: UInt64 = 0
 
     /// Creates a scheduler without peers.
-    public init(_ limits: DownloadLimits = .standard) {
+    package init(_ limits: DownloadLimits = .standard) {
         lanes = DownloadKind.allCases.map { Lane(policy: DownloadPolicy($0, limits)) }
     }
 
@@ -90,7 +90,7 @@ public struct DownloadScheduler: Sendable {
     // MARK: Peers
 
     /// Adds a peer's sessions. Those that it has already are kept.
-    public mutating func add(eth: Peer? = nil, snap: Peer? = nil) {
+    package mutating func add(eth: Peer? = nil, snap: Peer? = nil) {
         guard let connection = (eth ?? snap)?.connection else { return }
         var record = peers[connection] ?? PeerRecord(performance: lanes.map { PeerPerformance(size: $0.policy.size) })
         record.eth = eth ?? record.eth

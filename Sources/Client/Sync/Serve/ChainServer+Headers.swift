@@ -1,6 +1,6 @@
-public import Chain
-public import EthWire
-public import KeyValue
+package import Chain
+package import EthWire
+package import KeyValue
 import Primitives
 import Storage
 
@@ -15,7 +15,7 @@ extension ChainServer {
     /// A request by number returns canonical blocks. A request by hash returns that block, canonical or not, followed
     /// in reverse by its ancestors, and forwards by further blocks only if it is canonical. An overflow of the numbers
     /// ends the response, even where go-ethereum without `skip` continues with block 0.
-    public func headers(
+    package func headers(
         _ request: HeadersRequest, maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedList<Header> {
         let count = Int(clamping: min(request.limit, UInt64(EthLimits.maxHeaders)))

@@ -1,20 +1,20 @@
-public import Chain
+package import Chain
 package import ConsensusPort
-public import EthWire
-public import KeyValue
-public import Primitives
+package import EthWire
+package import KeyValue
+package import Primitives
 import RLP
-public import Storage
+package import Storage
 
 /// Responds to GetBlockHeaders, GetBlockBodies, GetReceipts and GetBlockAccessLists.
 ///
 /// A wrapper around the store, for use in a job. Its methods read at most twice the size of a response, whatever is
 /// requested, and send records as stored. The limits are go-ethereum's.
-public struct ChainServer: Sendable {
+package struct ChainServer: Sendable {
     let chain: ChainStore
     private var rules: (any ConsensusRules)?
 
-    public init(_ chain: ChainStore) { self.chain = chain }
+    package init(_ chain: ChainStore) { self.chain = chain }
 
     package init(_ chain: ChainStore, rules: any ConsensusRules) {
         self.chain = chain
@@ -38,7 +38,7 @@ public struct ChainServer: Sendable {
     /// - Parameters:
     ///   - version: the peer's version, which determines the encoding.
     ///   - maxBytes: the size up to which the response is filled, in bytes; 0 for an empty one.
-    public func answer(
+    package func answer(
         to message: EthMessage, version: EthVersion, maxBytes: Int = EthLimits.softResponseBytes
     ) -> EthMessage? {
         switch message {
@@ -64,7 +64,7 @@ public struct ChainServer: Sendable {
     }
 
     /// The approximate maximum size of the response to a request, in bytes.
-    public func largestAnswer(to message: EthMessage) -> Int {
+    package func largestAnswer(to message: EthMessage) -> Int {
         guard case .getBlockHeaders(_, let request) = message else { return EthLimits.softResponseBytes }
         let count = Int(clamping: min(request.limit, UInt64(EthLimits.maxHeaders)))
         return min(EthLimits.softResponseBytes, max(1, count) * Self.headerBytes)
@@ -74,7 +74,7 @@ public struct ChainServer: Sendable {
     private static let headerBytes = 700
 
     /// Returns the bodies of these blocks, canonical or not, up to the first one that this node doesn't have.
-    public func bodies(
+    package func bodies(
         _ hashes: [Hash32], maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedList<BlockBody> {
         var response = ResponseBuilder(maxCount: min(hashes.count, EthLimits.maxBodies), maxBytes: maxBytes)
@@ -90,7 +90,7 @@ public struct ChainServer: Sendable {
     ///
     /// - Parameter skipping: the number of receipts of the first block to leave out, from eth/70 on.
     /// - Complexity: with blooms, decodes the receipts and hashes every address and topic.
-    public func receipts(
+    package func receipts(
         _ hashes: [Hash32], skipping: UInt64 = 0, _ version: EthVersion, maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedReceipts {
         var response = ResponseBuilder(maxCount: min(hashes.count, EthLimits.maxReceipts), maxBytes: maxBytes)
@@ -144,7 +144,7 @@ public struct ChainServer: Sendable {
     }
 
     /// Returns the access lists of these blocks, with the empty string for each one that this node doesn't have.
-    public func accessLists(
+    package func accessLists(
         _ hashes: [Hash32], maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedItems {
         var response = ResponseBuilder(maxCount: min(hashes.count, EthLimits.maxAccessLists), maxBytes: maxBytes)

@@ -1,13 +1,13 @@
-public import DevP2P
-public import EthWire
+package import DevP2P
+package import EthWire
 import SansIO
 
 /// The `snap` capability: serves peers' state requests, and emits their responses as events.
-public struct SnapSessions: Capability {
-    public typealias Message = SnapMessage
+package struct SnapSessions: Capability {
+    package typealias Message = SnapMessage
 
     /// A peer's arrival, departure or response.
-    public enum Event: Sendable {
+    package enum Event: Sendable {
         case joined(Peer)
         case left(Peer)
         /// A response: the RLP items after the request id.
@@ -15,15 +15,15 @@ public struct SnapSessions: Capability {
     }
 
     /// The result of a job that serves a request.
-    public struct Answer: Sendable {
+    package struct Answer: Sendable {
         let peer: Peer
         /// Nil for an invalid request.
         let response: SnapMessage?
     }
-    public typealias JobResult = Answer
+    package typealias JobResult = Answer
 
-    public static let name = CapabilityName("snap", version: 2)
-    public static let versions: [UInt64] = [1, 2]
+    package static let name = CapabilityName("snap", version: 2)
+    package static let versions: [UInt64] = [1, 2]
 
     /// The maximum number of queued requests per peer. At this limit, reading from the peer pauses.
     private static let maxWaiting = 16
@@ -35,22 +35,22 @@ public struct SnapSessions: Capability {
     /// - Parameters:
     ///   - server: nil if the node never has a state. Then the capability isn't offered.
     ///   - hasAccessLists: whether the chain's blocks have them, or will. Without them, snap/2 couldn't heal a state.
-    public init(_ server: StateServer?, hasAccessLists: Bool) {
+    package init(_ server: StateServer?, hasAccessLists: Bool) {
         (self.server, self.hasAccessLists) = (server, hasAccessLists)
     }
 
-    public var descriptors: [CapabilityDescriptor] {
+    package var descriptors: [CapabilityDescriptor] {
         server == nil ? [] : Self.descriptors.filter { hasAccessLists || $0.name.version == 1 }
     }
 
     /// Advertises `snap` in the node record. The entry's value is an empty list.
-    public func announce(_ node: inout CapabilityContext<Self>) {
+    package func announce(_ node: inout CapabilityContext<Self>) {
         if server != nil { node.setRecordEntry("snap", rlp: [0xc0]) }
     }
 
-    public mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) { node.emit(.joined(peer)) }
+    package mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) { node.emit(.joined(peer)) }
 
-    public mutating func received(
+    package mutating func received(
         _ message: SnapMessage, from peer: Peer, _ node: inout CapabilityContext<Self>
     ) {
         let (id, request): (UInt64, SnapRequest)
@@ -69,7 +69,7 @@ public struct SnapSessions: Capability {
         }
     }
 
-    public mutating func jobCompleted(_ answer: Answer, _ node: inout CapabilityContext<Self>) {
+    package mutating func jobCompleted(_ answer: Answer, _ node: inout CapabilityContext<Self>) {
         let peer = answer.peer
         guard let count = waiting[peer.connection] else { return }
         waiting[peer.connection] = count - 1
@@ -81,7 +81,7 @@ public struct SnapSessions: Capability {
         }
     }
 
-    public mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+    package mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         waiting[peer.connection] = nil
         node.emit(.left(peer))
     }

@@ -1,33 +1,33 @@
 import Chain
-public import EthWire
+package import EthWire
 import Primitives
 import RLP
-public import Storage
+package import Storage
 import Trie
 
 /// Responds to `snap` requests from a snapshot of the store, so concurrent imports don't affect what it reads.
 ///
 /// It serves the states whose tries are kept, as go-ethereum does. For another state the response is empty.
-public struct StateServer: Sendable {
+package struct StateServer: Sendable {
     /// The error for a request that no correct node sends. It gets no response.
-    public struct InvalidRequest: Error, Hashable, Sendable {
+    package struct InvalidRequest: Error, Hashable, Sendable {
         init() {}
     }
 
     /// go-ethereum's limit of a response, in bytes.
-    public static let maxBytes = 2 << 20
+    package static let maxBytes = 2 << 20
 
     let chain: ChainStore
 
     /// A server of the states in a store.
-    public init(_ chain: ChainStore) { self.chain = chain }
+    package init(_ chain: ChainStore) { self.chain = chain }
 
     /// The response to a request.
     ///
     /// - Parameter maxBytes: the soft limit of the response, unless the request has a lower one. With 0 the response is
     ///   empty.
     /// - Complexity: O(bytes of the response), and the nodes on two paths.
-    public func response(
+    package func response(
         to request: SnapRequest, id: UInt64, maxBytes: Int
     ) throws(InvalidRequest) -> SnapMessage {
         // Even a request for 0 bytes gets one item, because the limit is soft.

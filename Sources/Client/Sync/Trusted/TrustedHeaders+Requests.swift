@@ -2,20 +2,20 @@ import Chain
 import DevP2P
 import EthWire
 import Primitives
-public import SansIO
+package import SansIO
 import Storage
 
 // Assigns header requests to peers.
 extension TrustedHeaders {
     /// When to call `deadlineReached` next, besides the scheduler's deadline; nil for never.
-    public var deadline: Instant? {
+    package var deadline: Instant? {
         var earliest: Instant?
         if case .paused(let end) = taskState { earliest = end }
         return followsPeers && hasPeers ? .earliest(earliest, poll.next) : earliest
     }
 
     /// How many of the headers between the local chain and the trusted block are stored; nil if none is missing.
-    public var progress: (done: UInt64, total: UInt64)? {
+    package var progress: (done: UInt64, total: UInt64)? {
         guard goal != .idle, let first = chain.unfinished, first.top.number > localHead else { return nil }
         let total = first.top.number - localHead
         let known = chain.segments.reduce(0) { $0 + UInt64($1.numbers.clamped(to: localHead + 1..<UInt64.max).count) }

@@ -1,9 +1,9 @@
-public import Chain
-public import DevP2P
-public import EthWire
-public import Primitives
-public import SansIO
-public import Storage
+package import Chain
+package import DevP2P
+package import EthWire
+package import Primitives
+package import SansIO
+package import Storage
 
 /// Downloads the headers that lead to a trusted block: from that block backwards, until they meet the local chain.
 ///
@@ -23,9 +23,9 @@ public import Storage
 /// attacker who controls most of the peers.**
 ///
 /// Sans-IO, like `BlockDownloader`: it appends actions and never reads the store.
-public struct TrustedHeaders: Sendable {
+package struct TrustedHeaders: Sendable {
     /// An action for the owner to perform, in order.
-    public enum Action: Sendable {
+    package enum Action: Sendable {
         case send(EthMessage, to: Peer)
         /// Run a task on a worker thread, then call `taskCompleted`.
         case run(TrustedHeadersTask)
@@ -67,9 +67,9 @@ public struct TrustedHeaders: Sendable {
     private static let maxParked = 4
 
     /// The chain as stored, once the running task is done.
-    public private(set) var chain: TrustedChain
+    package private(set) var chain: TrustedChain
     /// Whether the latest block that a majority of peers has is trusted.
-    public private(set) var followsPeers: Bool
+    package private(set) var followsPeers: Bool
     var goal = Goal.idle
     /// The number of the local head.
     var localHead: UInt64
@@ -95,7 +95,7 @@ public struct TrustedHeaders: Sendable {
     /// - Parameters:
     ///   - chain: as stored.
     ///   - localHead: the number of the local head.
-    public init(_ chain: TrustedChain, localHead: UInt64 = 0, followsPeers: Bool, random: NodeRandom) {
+    package init(_ chain: TrustedChain, localHead: UInt64 = 0, followsPeers: Bool, random: NodeRandom) {
         self.chain = chain
         self.localHead = localHead
         self.followsPeers = followsPeers
@@ -103,15 +103,15 @@ public struct TrustedHeaders: Sendable {
     }
 
     /// Whether a block is trusted, or was since the start.
-    public var isActive: Bool { goal != .idle }
+    package var isActive: Bool { goal != .idle }
 
     /// Removes and returns the actions since the last call, in order.
-    public mutating func takeActions() -> [Action] { outbox.drain() }
+    package mutating func takeActions() -> [Action] { outbox.drain() }
 
     /// Searches for the headers that lead to this block, in place of a block that was trusted before.
     ///
     /// - Parameter headers: those of the block and its ancestors, as far as the caller has them. They aren't requested.
-    public mutating func trust(
+    package mutating func trust(
         _ hash: Hash32, headers: [Header] = [], now: Instant, _ scheduler: inout DownloadScheduler
     ) {
         switch goal {
@@ -125,7 +125,7 @@ public struct TrustedHeaders: Sendable {
     }
 
     /// Stops the download and the polls, because a consensus client chooses the trusted block from now on.
-    public mutating func stop() {
+    package mutating func stop() {
         followsPeers = false
         goal = .idle
         (window, parked) = (HeaderWindow(), [])
@@ -133,17 +133,17 @@ public struct TrustedHeaders: Sendable {
     }
 
     /// Removes a peer that has disconnected. Its pending requests are reassigned.
-    public mutating func peerLeft(_ peer: Peer, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func peerLeft(_ peer: Peer, now: Instant, _ scheduler: inout DownloadScheduler) {
         scheduler.remove(peer)
         hashOnly.remove(peer.connection)
         proceed(now, &scheduler)
     }
 
     /// Records the number of the local head.
-    public mutating func localHeadChanged(to number: UInt64) { localHead = number }
+    package mutating func localHeadChanged(to number: UInt64) { localHead = number }
 
     /// Handles a BlockHeaders message.
-    public mutating func headersReceived(
+    package mutating func headersReceived(
         _ headers: EncodedList<Header>, requestID: UInt64, from peer: Peer, now: Instant,
         _ scheduler: inout DownloadScheduler
     ) {
@@ -173,7 +173,7 @@ public struct TrustedHeaders: Sendable {
     }
 
     /// Handles the result of a `run` action.
-    public mutating func taskCompleted(
+    package mutating func taskCompleted(
         _ result: TrustedHeadersTask.Result, now: Instant, _ scheduler: inout DownloadScheduler
     ) {
         switch result.outcome {
@@ -234,7 +234,7 @@ public struct TrustedHeaders: Sendable {
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.
-    public mutating func deadlineReached(now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func deadlineReached(now: Instant, _ scheduler: inout DownloadScheduler) {
         scheduler.expire(now: now)
         // The operator's block stays wanted: a peer that has it may still connect.
         if followsPeers, let lastResponse, goal != .idle, !isWorking, now - lastResponse >= Self.patience {

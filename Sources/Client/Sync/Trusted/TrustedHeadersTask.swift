@@ -5,12 +5,12 @@ import EthWire
 import KeyValue
 import Primitives
 import RLP
-public import Storage
+package import Storage
 
 /// Work for a worker thread: looks for a trusted block in the store, or checks headers that lead to it and stores them.
 ///
 /// Pass the result of `run` to `TrustedHeaders.taskCompleted`.
-public struct TrustedHeadersTask: Sendable {
+package struct TrustedHeadersTask: Sendable {
     enum Work: Sendable {
         /// Looks for the trusted block in the store, and among headers that came with its hash.
         case locate([Header])
@@ -21,7 +21,7 @@ public struct TrustedHeadersTask: Sendable {
     }
 
     /// The result of a task.
-    public struct Result: Sendable {
+    package struct Result: Sendable {
         enum End: Sendable {
             /// The next headers follow below.
             case more
@@ -61,7 +61,7 @@ public struct TrustedHeadersTask: Sendable {
     /// Runs the task.
     ///
     /// - Complexity: decodes, hashes and writes up to 1,024 headers.
-    public func run(on store: ChainStore) -> Result {
+    package func run(on store: ChainStore) -> Result {
         var linker = HeaderLinker(chain, target: target, store: store)
         let outcome: Result.Outcome
         do throws(StorageError) {

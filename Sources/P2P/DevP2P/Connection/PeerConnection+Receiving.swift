@@ -1,11 +1,11 @@
 import Primitives
 import RLP
 import RLPx
-public import SansIO
+package import SansIO
 
 extension PeerConnection {
     /// Processes bytes from the peer, in chunks of any size. After the end of the connection they are dropped.
-    public mutating func receive(_ bytes: UnsafeRawBufferPointer, now: Instant) {
+    package mutating func receive(_ bytes: UnsafeRawBufferPointer, now: Instant) {
         switch phase {
         case .handshake: receiveHandshake(Array(bytes)[...], now)
         case .hello, .ready:
@@ -21,7 +21,7 @@ extension PeerConnection {
     }
 
     /// Processes bytes from the peer, from an array.
-    public mutating func receive(_ bytes: ArraySlice<UInt8>, now: Instant) {
+    package mutating func receive(_ bytes: ArraySlice<UInt8>, now: Instant) {
         bytes.withUnsafeBytes { receive($0, now: now) }
     }
 

@@ -1,10 +1,10 @@
 import RLPx
-public import SansIO
+package import SansIO
 
 extension PeerConnection {
     /// Frames messages, in order. Messages of a capability that the peer doesn't share are dropped, and so are all
     /// messages before `ready` and after the end.
-    public mutating func send(_ messages: [OutboundMessage], now: Instant) {
+    package mutating func send(_ messages: [OutboundMessage], now: Instant) {
         guard case .ready(let codes) = phase else { return }
         for message in messages {
             guard let code = codes.code(capability: message.capability, id: message.id) else { continue }

@@ -1,7 +1,7 @@
-public import EthCrypto
-public import Primitives
+package import EthCrypto
+package import Primitives
 import RLPx
-public import SansIO
+package import SansIO
 
 /// One end of a devp2p connection, from the key exchange to Disconnect: bytes in, events out; messages in, bytes out.
 ///
@@ -17,9 +17,9 @@ public import SansIO
 ///
 /// Nothing that a peer sends makes it trap, or makes it hold more memory than `ConnectionLimits` and the capabilities'
 /// `IngressLimits` allow.
-public struct PeerConnection: ~Copyable, Sendable {
+package struct PeerConnection: ~Copyable, Sendable {
     /// The state of the connection's shutdown.
-    public enum Ending: Sendable, Equatable {
+    package enum Ending: Sendable, Equatable {
         /// The connection is open.
         case open
         /// Write the remaining bytes, then close the socket; close it at `deadline` in any case.
@@ -44,13 +44,13 @@ public struct PeerConnection: ~Copyable, Sendable {
     var codec: FrameCodec?
 
     /// The peer's static key. The initiator knows it from the start, the recipient after the key exchange.
-    public internal(set) var remoteKey: PublicKey?
+    package internal(set) var remoteKey: PublicKey?
 
     /// The peer's Hello, once received, even if its content ends the connection.
-    public internal(set) var remoteHello: PeerHello?
+    package internal(set) var remoteHello: PeerHello?
 
     /// Whether and when to close the socket.
-    public internal(set) var ending = Ending.open
+    package internal(set) var ending = Ending.open
 
     /// Whether payloads are compressed: both ends support a version of the base protocol with snappy.
     var isCompressed = true
@@ -68,7 +68,7 @@ public struct PeerConnection: ~Copyable, Sendable {
     /// `takeBytes`.
     ///
     /// If the key isn't on the curve, the connection has ended already.
-    public init(
+    package init(
         initiatorTo remoteKey: PublicKey, identity: PrivateKey, hello: LocalHello, random: NodeRandom, now: Instant,
         limits: ConnectionLimits = .standard
     ) {
@@ -85,7 +85,7 @@ public struct PeerConnection: ~Copyable, Sendable {
     }
 
     /// Creates the recipient's end: the one that was dialed.
-    public init(
+    package init(
         recipient identity: PrivateKey, hello: LocalHello, random: NodeRandom, now: Instant,
         limits: ConnectionLimits = .standard
     ) {
@@ -146,25 +146,25 @@ public struct PeerConnection: ~Copyable, Sendable {
     // MARK: State for the driver
 
     /// Whether the connection has ended.
-    public var wantsClose: Bool { ending != .open }
+    package var wantsClose: Bool { ending != .open }
 
     /// Whether `takeBytes` would return anything.
-    public var hasBytes: Bool { !output.isEmpty }
+    package var hasBytes: Bool { !output.isEmpty }
 
     /// Whether `takeEvents` would return anything.
-    public var hasEvents: Bool { !events.isEmpty }
+    package var hasEvents: Bool { !events.isEmpty }
 
     /// Whether to read the socket. False once closed, while congested, and while too many events wait for the node.
-    public var wantsRead: Bool {
+    package var wantsRead: Bool {
         !wantsClose && !ingress.isExhausted && output.count < limits.pausingOutputBytes
     }
 
     /// Whether the peer reads more slowly than this node sends. Delay responses to it until the output has shrunk.
-    public var isCongested: Bool { output.count >= limits.pausingOutputBytes }
+    package var isCongested: Bool { output.count >= limits.pausingOutputBytes }
 
     /// When to call `deadlineReached`. It moves with every frame, so a driver should leave an early timer as it is, and
     /// check again when it fires.
-    public var deadline: Instant? {
+    package var deadline: Instant? {
         switch ending {
         case .open: timers.next(isReading: !ingress.isExhausted)
         case .flushing: timers.flush
@@ -176,14 +176,14 @@ public struct PeerConnection: ~Copyable, Sendable {
 
     /// Removes and returns the bytes to write. Call it only when the socket is writable: the time that bytes wait here
     /// measures how slowly the peer reads.
-    public mutating func takeBytes() -> [UInt8] {
+    package mutating func takeBytes() -> [UInt8] {
         timers.outputTaken()
         defer { output = [] }
         return output
     }
 
     /// Like `takeBytes()`, but lends the bytes for the call and keeps the buffer for reuse.
-    public mutating func takeBytes<R>(_ body: (UnsafeRawBufferPointer) -> R) -> R {
+    package mutating func takeBytes<R>(_ body: (UnsafeRawBufferPointer) -> R) -> R {
         timers.outputTaken()
         defer { output.removeAll(keepingCapacity: output.capacity <= Self.keptCapacity) }
         return output.withUnsafeBytes(body)
@@ -191,14 +191,14 @@ public struct PeerConnection: ~Copyable, Sendable {
 
     /// Returns the number of bytes since the last call that belong to no capability: handshake, Hello, Ping, Pong and
     /// Disconnect. Senders of capability messages know their sizes (`OutboundMessage.frameBytes`).
-    public mutating func takeControlBytes() -> Int {
+    package mutating func takeControlBytes() -> Int {
         defer { controlBytes = 0 }
         return controlBytes
     }
 
     /// Removes and returns the events, in order. If the connection had stopped reading because the node was behind,
     /// more may follow: call it until it returns none.
-    public mutating func takeEvents(now: Instant) -> [ConnectionEvent] {
+    package mutating func takeEvents(now: Instant) -> [ConnectionEvent] {
         let taken = events
         events = []
         if ingress.isExhausted {
@@ -223,23 +223,23 @@ public struct PeerConnection: ~Copyable, Sendable {
     package mutating func outputProgressed(now: Instant) { timers.outputProgressed(now) }
 
     /// The peer has closed the TCP connection, or TCP has failed.
-    public mutating func remoteClosed(now: Instant) {
+    package mutating func remoteClosed(now: Instant) {
         end(.network, now: now)
         finish()
     }
 
     /// Ends the connection. If the key exchange is complete, the peer gets a Disconnect.
-    public mutating func disconnect(_ reason: DisconnectReason, now: Instant) {
+    package mutating func disconnect(_ reason: DisconnectReason, now: Instant) {
         end(.local(reason), telling: reason, now: now)
     }
 
     /// Starts a liveness check: moves `deadline` to now, so that `deadlineReached` sends a ping.
-    public mutating func demandAnswer(now: Instant) {
+    package mutating func demandAnswer(now: Instant) {
         if ending == .open { timers.demandAnswer(now) }
     }
 
     /// Handles timeouts. Does nothing before `deadline`.
-    public mutating func deadlineReached(now: Instant) {
+    package mutating func deadlineReached(now: Instant) {
         guard ending == .open else {
             if timers.flush <= now { finish() }
             return

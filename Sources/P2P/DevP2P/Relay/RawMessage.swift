@@ -1,16 +1,16 @@
-public import RLP
+package import RLP
 
 /// A message whose content this node doesn't interpret: an id and one RLP item.
-public struct RawMessage: CapabilityMessage, Hashable {
+package struct RawMessage: CapabilityMessage, Hashable {
     /// The maximum that a capability can have. The actual number is in its descriptor.
-    public static var reservedIDs: UInt8 { .max }
+    package static var reservedIDs: UInt8 { .max }
 
-    public let id: UInt8
+    package let id: UInt8
     /// The payload: one RLP item, encoded.
-    public let payload: [UInt8]
+    package let payload: [UInt8]
 
     /// - Throws: `malformed` if the payload isn't exactly one RLP item.
-    public init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
+    package init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
         do {
             try RLPValidator.validate(payload)
         } catch {
@@ -20,5 +20,5 @@ public struct RawMessage: CapabilityMessage, Hashable {
         self.payload = Array(payload)
     }
 
-    public func encode(into writer: inout RLPWriter) { writer.writeRaw(payload) }
+    package func encode(into writer: inout RLPWriter) { writer.writeRaw(payload) }
 }

@@ -3,52 +3,52 @@
 /// The program is the code that implements the protocol outside the node's home loop: an `AsyncCapability` or an
 /// external plugin. While no program is attached, peers negotiate the capability but get no messages. This type is
 /// unrelated to the relays of NAT traversal.
-public struct Relay<Content: CapabilityMessage>: Capability {
+package struct Relay<Content: CapabilityMessage>: Capability {
     /// The messages of the relayed capability, with their sizes.
-    public typealias Message = RelayedMessage<Content>
+    package typealias Message = RelayedMessage<Content>
     /// The events that the relay reports to the program.
-    public typealias Event = RelayEvent<Content>
+    package typealias Event = RelayEvent<Content>
     /// The commands that the program sends to the relay.
-    public typealias Command = RelayCommand<Content>
+    package typealias Command = RelayCommand<Content>
 
     /// A placeholder: peers negotiate `descriptor`.
-    public static var name: CapabilityName { CapabilityName("relay", version: 0) }
+    package static var name: CapabilityName { CapabilityName("relay", version: 0) }
 
     /// The descriptor that connections negotiate for the relayed capability.
-    public let descriptor: CapabilityDescriptor
+    package let descriptor: CapabilityDescriptor
 
-    public var descriptors: [CapabilityDescriptor] { [descriptor] }
+    package var descriptors: [CapabilityDescriptor] { [descriptor] }
 
     /// The identifier of the attached program; nil if none is attached.
-    public private(set) var attachment: UInt64?
+    package private(set) var attachment: UInt64?
 
     private var peers: [ConnectionID: Peer] = [:]
     /// The topics that the attached program has subscribed to, in that order.
     private var topics: [Topic] = []
 
     /// - Parameter attachment: the identifier of a program that is attached from the start.
-    public init(_ descriptor: CapabilityDescriptor, attachment: UInt64? = nil) {
+    package init(_ descriptor: CapabilityDescriptor, attachment: UInt64? = nil) {
         self.descriptor = descriptor
         self.attachment = attachment
     }
 
-    public mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+    package mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         peers[peer.connection] = peer
         if attachment != nil { node.emit(.joined(peer)) }
     }
 
-    public mutating func received(_ message: Message, from peer: Peer, _ node: inout CapabilityContext<Self>) {
+    package mutating func received(_ message: Message, from peer: Peer, _ node: inout CapabilityContext<Self>) {
         // Also while no program is attached, so that the next one learns how many messages it has missed.
         node.emit(.received(message, from: peer))
     }
 
-    public mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+    package mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         peers[peer.connection] = nil
         if attachment != nil { node.emit(.left(peer)) }
     }
 
     /// Passes the message to the program, which must validate it within about ten seconds.
-    public mutating func topicMessage(
+    package mutating func topicMessage(
         _ message: TopicMessage, _ node: inout CapabilityContext<Self>
     ) -> TopicVerdict {
         guard attachment != nil else { return .ignore }
@@ -57,7 +57,7 @@ public struct Relay<Content: CapabilityMessage>: Capability {
     }
 
     /// Performs a command. A command for a disconnected peer is ignored, because the program may not know yet.
-    public mutating func commandReceived(_ command: Command, _ node: inout CapabilityContext<Self>) {
+    package mutating func commandReceived(_ command: Command, _ node: inout CapabilityContext<Self>) {
         switch command {
         case .attach(let number):
             closeTopics(&node)
@@ -111,7 +111,7 @@ public enum RelayEvent<Content: CapabilityMessage>: Sendable {
 }
 
 /// A command that a program sends to its relay.
-public enum RelayCommand<Content: CapabilityMessage>: Sendable {
+package enum RelayCommand<Content: CapabilityMessage>: Sendable {
     /// Attaches the program with this identifier, replacing the previous one. It receives all subsequent events.
     case attach(UInt64)
     /// Detaches the program with this identifier and ends its subscriptions. Ignored if it is not the attached one.

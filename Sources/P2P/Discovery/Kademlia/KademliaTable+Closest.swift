@@ -1,16 +1,16 @@
-public import NodeRecord
-public import Primitives
+package import NodeRecord
+package import Primitives
 
 extension KademliaTable {
     /// The entries nearest to `target` that support a protocol version, nearest first, whether live or not.
     ///
     /// - Complexity: usually the entries of one bucket; at worst O(entries * count).
-    public func closest(to target: NodeID, count: Int, by version: DiscoveryVersion = .v4) -> [NodeContact] {
+    package func closest(to target: NodeID, count: Int, by version: DiscoveryVersion = .v4) -> [NodeContact] {
         select(target, count, onlyLive: false, version)
     }
 
     /// As `closest`, but only live entries; all entries if none is live.
-    public func closestLive(to target: NodeID, count: Int, by version: DiscoveryVersion = .v4) -> [NodeContact] {
+    package func closestLive(to target: NodeID, count: Int, by version: DiscoveryVersion = .v4) -> [NodeContact] {
         select(target, count, onlyLive: liveCount > 0, version)
     }
 

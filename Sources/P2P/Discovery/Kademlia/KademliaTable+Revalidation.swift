@@ -1,22 +1,22 @@
-public import NodeRecord
-public import Primitives
-public import SansIO
+package import NodeRecord
+package import Primitives
+package import SansIO
 
 extension KademliaTable {
     /// The time of the next liveness check; nil while the table is empty.
-    public var deadline: Instant? { revalidation.deadline }
+    package var deadline: Instant? { revalidation.deadline }
 
     /// Returns a node whose liveness is to be checked now by a ping, and schedules the next check; nil if none is due.
     ///
     /// The owner calls it until it returns nil, and skips a node with a pending ping.
-    public mutating func popCheck(now: Instant, random: inout NodeRandom) -> NodeContact? {
+    package mutating func popCheck(now: Instant, random: inout NodeRandom) -> NodeContact? {
         revalidation.pop(now: now, random: &random).flatMap { self[$0]?.contact }
     }
 
     /// Records a passed liveness check at `endpoint`. Ignored if the entry's endpoint has changed since.
     ///
     /// - Complexity: O(bucket).
-    public mutating func checkSucceeded(
+    package mutating func checkSucceeded(
         _ id: NodeID, at endpoint: Endpoint, by version: DiscoveryVersion = .v4, now: Instant,
         random: inout NodeRandom
     ) {
@@ -32,7 +32,7 @@ extension KademliaTable {
     ///
     /// - Complexity: O(bucket).
     @discardableResult
-    public mutating func checkFailed(
+    package mutating func checkFailed(
         _ id: NodeID, at endpoint: Endpoint, by version: DiscoveryVersion = .v4, now: Instant,
         random: inout NodeRandom
     ) -> NodeContact? {

@@ -1,6 +1,6 @@
-public import NodeRecord
-public import Primitives
-public import SansIO
+package import NodeRecord
+package import Primitives
+package import SansIO
 
 /// The table of known nodes, by distance from this node, with the structure and limits of go-ethereum's `table.go`.
 ///
@@ -15,13 +15,13 @@ public import SansIO
 /// others.
 ///
 /// The table sends nothing. Its owner adds nodes, pings those that `popCheck` returns, and reports the results.
-public struct KademliaTable: Sendable {
+package struct KademliaTable: Sendable {
     /// The number of buckets.
-    public static let bucketCount = 17
+    package static let bucketCount = 17
     /// The maximum number of entries of a bucket.
-    public static let bucketSize = 16
+    package static let bucketSize = 16
     /// The maximum number of replacements of a bucket.
-    public static let maxReplacements = 10
+    package static let maxReplacements = 10
     /// The maximum distance in the first bucket.
     static let firstBucketDistance = 240
     /// The maximum number of addresses of one `Subnet` in a bucket and in the table, including replacements.
@@ -29,25 +29,25 @@ public struct KademliaTable: Sendable {
     static let tableSubnetLimit = 10
 
     /// The id of this node.
-    public let localID: NodeID
+    package let localID: NodeID
     /// Nodes that the table refuses.
     var excluded: Set<NodeID> = []
     var buckets: [Bucket]
     private var subnets = SubnetCounter(limit: tableSubnetLimit)
     var revalidation = RevalidationSchedule()
     /// The number of entries, without replacements.
-    public private(set) var count = 0
+    package private(set) var count = 0
     /// The number of entries that have responded at their current endpoint.
-    public private(set) var liveCount = 0
+    package private(set) var liveCount = 0
 
     /// An empty table of the node `localID`.
-    public init(localID: NodeID) {
+    package init(localID: NodeID) {
         self.localID = localID
         buckets = (0..<Self.bucketCount).map { _ in Bucket(subnetLimit: Self.bucketSubnetLimit) }
     }
 
     /// The origin of a contact: a third party or the node itself.
-    public enum Source: Sendable {
+    package enum Source: Sendable {
         /// Relayed by another node. It updates an existing entry only if it comes with a newer record.
         case found
         /// The node has sent a packet from this endpoint.
@@ -55,7 +55,7 @@ public struct KademliaTable: Sendable {
     }
 
     /// The result of adding a contact.
-    public enum Admission: Hashable, Sendable {
+    package enum Admission: Hashable, Sendable {
         /// The contact is a new entry.
         case added
         /// The bucket is full: the contact is a replacement.
@@ -75,7 +75,7 @@ public struct KademliaTable: Sendable {
     ///   - versions: the protocol versions in which the node has responded, or which it is reported to support.
     /// - Complexity: O(bucket).
     @discardableResult
-    public mutating func add(
+    package mutating func add(
         _ contact: NodeContact, from source: Source, isLive: Bool = false, by versions: DiscoveryVersions = .v4,
         now: Instant, random: inout NodeRandom
     ) -> Admission {
@@ -99,16 +99,16 @@ public struct KademliaTable: Sendable {
     }
 
     /// The entry of a node; nil if it isn't an entry. Complexity: O(bucket).
-    public subscript(_ id: NodeID) -> TableEntry? {
+    package subscript(_ id: NodeID) -> TableEntry? {
         let bucket = bucketIndex(of: id)
         return buckets[bucket].index(of: id).map { buckets[bucket][$0] }
     }
 
     /// All entries, the nearest bucket first. Complexity: O(entries).
-    public var entries: [TableEntry] { buckets.flatMap(\.entries) }
+    package var entries: [TableEntry] { buckets.flatMap(\.entries) }
 
     /// The replacements of the bucket with this index, newest first.
-    public func replacements(inBucket index: Int) -> [NodeContact] {
+    package func replacements(inBucket index: Int) -> [NodeContact] {
         buckets.indices.contains(index) ? buckets[index].replacements.map(\.contact) : []
     }
 
@@ -119,7 +119,7 @@ public struct KademliaTable: Sendable {
     }
 
     /// The index of the bucket to which `id` belongs, 0 ... 16.
-    public func bucketIndex(of id: NodeID) -> Int { max(0, localID.logDistance(to: id) - Self.firstBucketDistance) }
+    package func bucketIndex(of id: NodeID) -> Int { max(0, localID.logDistance(to: id) - Self.firstBucketDistance) }
 
     /// Sets the record and TCP port of an entry, if the record is newer than the known one. Complexity: O(bucket).
     mutating func setRecord(_ record: NodeRecord, tcpPort: UInt16) {

@@ -1,16 +1,16 @@
-public import Primitives
+package import Primitives
 
 /// An IP address with both ports, as encoded in discv4 packets: `[ip, udp-port, tcp-port]`.
-public struct EndpointV4: Hashable, Sendable {
+package struct EndpointV4: Hashable, Sendable {
     /// Nil if the sender doesn't know it (go-ethereum sends an empty string), or if it has neither 4 nor 16 bytes.
-    public var ip: IPAddress?
+    package var ip: IPAddress?
     /// The discovery port.
-    public var udpPort: UInt16
+    package var udpPort: UInt16
     /// The RLPx port; 0 if unknown.
-    public var tcpPort: UInt16
+    package var tcpPort: UInt16
 
     /// An endpoint with these parts.
-    public init(ip: IPAddress?, udpPort: UInt16, tcpPort: UInt16) {
+    package init(ip: IPAddress?, udpPort: UInt16, tcpPort: UInt16) {
         self.ip = ip
         self.udpPort = udpPort
         self.tcpPort = tcpPort

@@ -1,5 +1,5 @@
-public import EthCrypto
-public import Primitives
+package import EthCrypto
+package import Primitives
 import RLP
 
 /// A discv4 packet with its hash and signature (discv4.md, "Wire Protocol").
@@ -7,23 +7,23 @@ import RLP
 ///     datagram  = hash || signature || type || data
 ///     hash      = keccak256(signature || type || data)
 ///     signature = sign(keccak256(type || data))
-public struct EnvelopeV4: Hashable, Sendable {
+package struct EnvelopeV4: Hashable, Sendable {
     /// The maximum size of a datagram, in bytes.
-    public static let maxByteCount = 1280
+    package static let maxByteCount = 1280
     /// The size of hash and signature, in bytes.
     static let headByteCount = Hash32.byteCount + Signature.byteCount
 
     /// The content.
-    public let packet: PacketV4
+    package let packet: PacketV4
     /// The key that has signed the packet, recovered from the signature.
-    public let sender: PublicKey
+    package let sender: PublicKey
     /// The hash at the beginning of the datagram, which a response to the packet contains.
-    public let hash: Hash32
+    package let hash: Hash32
 
     /// Checks the hash, recovers the sender's key and decodes the packet.
     ///
     /// - Complexity: two hashes, and one key recovery (about 40 us) if the hash is right.
-    public init(datagram: ArraySlice<UInt8>) throws(PacketErrorV4) {
+    package init(datagram: ArraySlice<UInt8>) throws(PacketErrorV4) {
         try self.init(datagram: datagram, seal: SignatureSealV4())
     }
 
@@ -40,7 +40,7 @@ public struct EnvelopeV4: Hashable, Sendable {
     /// The signed datagram of a packet, and its hash.
     ///
     /// - Complexity: two hashes and one signature (about 20 us).
-    public static func seal(_ packet: PacketV4, by key: PrivateKey) -> (datagram: [UInt8], hash: Hash32) {
+    package static func seal(_ packet: PacketV4, by key: PrivateKey) -> (datagram: [UInt8], hash: Hash32) {
         seal(packet, by: key, with: SignatureSealV4())
     }
 

@@ -1,8 +1,8 @@
-public import NodeRecord
-public import RLP
+package import NodeRecord
+package import RLP
 
 /// Why a datagram is not a discv4 packet.
-public enum PacketErrorV4: Error, Hashable, Sendable {
+package enum PacketErrorV4: Error, Hashable, Sendable {
     /// Fewer bytes than hash, signature and type, or more than 1280.
     case wrongSize(Int)
     /// The first 32 bytes are not the hash of the rest: it may be a discv5 packet.
@@ -19,7 +19,7 @@ public enum PacketErrorV4: Error, Hashable, Sendable {
 
 extension PacketErrorV4: CustomStringConvertible {
     /// A sentence for logs.
-    public var description: String {
+    package var description: String {
         switch self {
         case .wrongSize(let count): "a packet of \(count) bytes is too short or too long"
         case .wrongHash: "the packet's hash is wrong"

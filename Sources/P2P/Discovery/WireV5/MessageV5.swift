@@ -1,11 +1,11 @@
-public import Primitives
+package import Primitives
 import RLP
 
 /// A message of discv5: `type || [request-id, ...]` (discv5-wire.md, "Protocol Messages"). The messages of topic
 /// discovery, 7 to 10, are unknown, as in go-ethereum.
-public struct MessageV5: Hashable, Sendable {
+package struct MessageV5: Hashable, Sendable {
     /// The content of a message.
-    public enum Body: Hashable, Sendable {
+    package enum Body: Hashable, Sendable {
         /// Type 1.
         case ping(recordSeq: UInt64)
         /// Type 2, with the endpoint from which the ping has come.
@@ -28,18 +28,18 @@ public struct MessageV5: Hashable, Sendable {
     private static let maxRecords = 32
 
     /// Repeated in the response.
-    public var requestID: RequestIDV5
+    package var requestID: RequestIDV5
     /// The content.
-    public var body: Body
+    package var body: Body
 
     /// A message with these parts.
-    public init(requestID: RequestIDV5, _ body: Body) {
+    package init(requestID: RequestIDV5, _ body: Body) {
         self.requestID = requestID
         self.body = body
     }
 
     /// The plaintext of the message.
-    public var encoded: [UInt8] {
+    package var encoded: [UInt8] {
         var writer = RLPWriter(prefix: [type])
         writer.list { list in
             list.write(requestID.bytes)
@@ -77,7 +77,7 @@ public struct MessageV5: Hashable, Sendable {
     }
 
     /// Decodes a plaintext. Unlike in discv4, nothing may follow the defined elements (as in go-ethereum).
-    public init(_ plaintext: [UInt8]) throws(PacketErrorV5) {
+    package init(_ plaintext: [UInt8]) throws(PacketErrorV5) {
         guard let type = plaintext.first else { throw .malformedMessage(.truncated) }
         guard (1...6).contains(type) else { throw .unknownMessage(type) }
         let id: RequestIDV5?

@@ -1,7 +1,7 @@
-public import RLP
+package import RLP
 
 /// Why bytes are not a discv5 packet for this node.
-public enum PacketErrorV5: Error, Hashable, Sendable {
+package enum PacketErrorV5: Error, Hashable, Sendable {
     /// Fewer than 63 bytes, or more than 1280.
     case wrongSize(Int)
     /// The header, unmasked with this node's ID, doesn't start with discv5's protocol ID and version.

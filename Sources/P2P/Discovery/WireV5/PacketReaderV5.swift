@@ -1,27 +1,27 @@
 import EthCrypto
-public import Primitives
+package import Primitives
 
 /// Opens the packets that are sent to one node, each in two steps: `read` unmasks the header, and `open` decrypts the message
 /// once the keys are known.
 ///
 /// Buffers and ciphers are kept, so a message in a session costs no allocation.
-public struct PacketReaderV5: Sendable {
+package struct PacketReaderV5: Sendable {
     /// The last packet, with its header unmasked.
     private var packet: [UInt8] = []
     /// The size of the masking-iv and the header.
     private var headByteCount = 0
     /// The plaintext of the message, once `open` has returned true.
-    public private(set) var plaintext: [UInt8] = []
+    package private(set) var plaintext: [UInt8] = []
     private var mask: AESMask
     private var cipher = AES128GCM()
 
     /// A reader of packets to the node with this id.
-    public init(for recipient: NodeID) { mask = PacketV5.mask(for: recipient) }
+    package init(for recipient: NodeID) { mask = PacketV5.mask(for: recipient) }
 
     /// Unmasks a datagram, and decodes its header. Nothing is authenticated yet.
     ///
     /// - Complexity: AES of the header (about 0.3 us).
-    public mutating func read(_ datagram: ArraySlice<UInt8>) throws(PacketErrorV5) -> PacketV5.Authdata {
+    package mutating func read(_ datagram: ArraySlice<UInt8>) throws(PacketErrorV5) -> PacketV5.Authdata {
         guard (PacketV5.minByteCount...PacketV5.maxByteCount).contains(datagram.count) else {
             throw .wrongSize(datagram.count)
         }
@@ -48,19 +48,19 @@ public struct PacketReaderV5: Sendable {
     }
 
     /// The nonce of the packet that was read last, 12 bytes.
-    public var nonce: [UInt8] { Array(packet[PacketV5.nonceRange]) }
+    package var nonce: [UInt8] { Array(packet[PacketV5.nonceRange]) }
     /// The last packet's masking-iv and unmasked header: the associated data for AES-GCM. In a WHOAREYOU packet, this
     /// is the challenge-data.
-    public var head: [UInt8] { Array(packet[..<headByteCount]) }
+    package var head: [UInt8] { Array(packet[..<headByteCount]) }
     /// The last packet's encrypted message.
-    public var message: [UInt8] { Array(packet[headByteCount...]) }
+    package var message: [UInt8] { Array(packet[headByteCount...]) }
 
     /// Decrypts the message of the packet that was read last into `plaintext`.
     ///
     /// - Parameter key: 16 bytes; another length traps.
     /// - Returns: false if it wasn't encrypted with this key.
     /// - Complexity: AES of the packet (about 0.5 us for a ping).
-    public mutating func open(with key: [UInt8]) -> Bool {
+    package mutating func open(with key: [UInt8]) -> Bool {
         plaintext.removeAll(keepingCapacity: true)
         plaintext.append(contentsOf: packet[headByteCount...])
         return packet.withUnsafeBytes { packet in

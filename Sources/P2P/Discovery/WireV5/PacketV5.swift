@@ -1,18 +1,18 @@
 import EthCrypto
-public import Primitives
+package import Primitives
 
 /// A packet of discv5, unmasked. Its message is still encrypted (discv5-wire.md, "Packet Encoding").
 ///
 ///     packet        = masking-iv || masked(header) || message
 ///     header        = static-header || authdata
 ///     static-header = "discv5" || version || flag || nonce || authdata-size
-public struct PacketV5: Hashable, Sendable {
+package struct PacketV5: Hashable, Sendable {
     /// The minimum size of a packet, in bytes: that of a WHOAREYOU packet.
-    public static let minByteCount = 63
+    package static let minByteCount = 63
     /// The maximum size of a packet, in bytes.
-    public static let maxByteCount = 1280
+    package static let maxByteCount = 1280
     /// The size of the masking-iv, in bytes.
-    public static let maskingIVByteCount = 16
+    package static let maskingIVByteCount = 16
     private static let staticHeaderByteCount = 23
     /// The maximum size of a message in a session, unencrypted, in bytes.
     static let maxPlaintextByteCount = maxByteCount - authdataStart - NodeID.byteCount - AES128GCM.tagByteCount
@@ -23,7 +23,7 @@ public struct PacketV5: Hashable, Sendable {
     static let nonceRange = maskingIVByteCount + 9..<maskingIVByteCount + 21
 
     /// The flag of a packet with its authdata.
-    public enum Authdata: Hashable, Sendable {
+    package enum Authdata: Hashable, Sendable {
         /// Flag 0: a message in a session, or random bytes if the sender has no session.
         case message(from: NodeID)
         /// Flag 1, WHOAREYOU: demands a handshake. The packet's nonce is that of the packet that it answers.
@@ -33,17 +33,17 @@ public struct PacketV5: Hashable, Sendable {
     }
 
     /// The flag and the authdata.
-    public let authdata: Authdata
+    package let authdata: Authdata
     /// The nonce of the message, 12 bytes.
-    public let nonce: [UInt8]
+    package let nonce: [UInt8]
     /// The masking-iv and the unmasked header: the associated data for AES-GCM. In a WHOAREYOU packet, this is the
     /// challenge-data.
-    public let head: [UInt8]
+    package let head: [UInt8]
     /// The encrypted message; empty in a WHOAREYOU packet.
-    public let message: [UInt8]
+    package let message: [UInt8]
 
     /// Creates a packet without a message. `masked(for:message:)` adds the message.
-    public init(_ authdata: Authdata, nonce: [UInt8], maskingIV: [UInt8]) {
+    package init(_ authdata: Authdata, nonce: [UInt8], maskingIV: [UInt8]) {
         let data = authdata.bytes
         self.authdata = authdata
         self.nonce = nonce
@@ -55,7 +55,7 @@ public struct PacketV5: Hashable, Sendable {
 
     /// Unmasks a datagram that was sent to the node `local`, and decodes its header. Nothing is authenticated yet. For many
     /// packets there is `PacketReaderV5`.
-    public init(datagram: ArraySlice<UInt8>, to local: NodeID) throws(PacketErrorV5) {
+    package init(datagram: ArraySlice<UInt8>, to local: NodeID) throws(PacketErrorV5) {
         var reader = PacketReaderV5(for: local)
         authdata = try reader.read(datagram)
         nonce = reader.nonce
@@ -75,7 +75,7 @@ public struct PacketV5: Hashable, Sendable {
     }
 
     /// The datagram for the node `destination`, with an encrypted message behind the header.
-    public func masked(for destination: NodeID, message: [UInt8]) -> [UInt8] {
+    package func masked(for destination: NodeID, message: [UInt8]) -> [UInt8] {
         var datagram = head + message
         var mask = Self.mask(for: destination)
         head.withUnsafeBytes { mask.begin(iv: UnsafeRawBufferPointer(rebasing: $0[..<Self.maskingIVByteCount])) }
@@ -91,18 +91,18 @@ public struct PacketV5: Hashable, Sendable {
 }
 
 /// The authdata of a handshake packet (discv5-wire.md, "Handshake Message Packet").
-public struct HandshakeV5: Hashable, Sendable {
+package struct HandshakeV5: Hashable, Sendable {
     /// The sender.
-    public var source: NodeID
+    package var source: NodeID
     /// The sender's signature of the challenge, as `r` and `s`, 64 bytes.
-    public var signature: [UInt8]
+    package var signature: [UInt8]
     /// The compressed public key that the session keys are derived from, 33 bytes.
-    public var ephemeralKey: [UInt8]
+    package var ephemeralKey: [UInt8]
     /// The RLP of the sender's record; empty if the recipient has the newest one.
-    public var record: [UInt8]
+    package var record: [UInt8]
 
     /// The authdata with these parts.
-    public init(source: NodeID, signature: [UInt8], ephemeralKey: [UInt8], record: [UInt8]) {
+    package init(source: NodeID, signature: [UInt8], ephemeralKey: [UInt8], record: [UInt8]) {
         self.source = source
         self.signature = signature
         self.ephemeralKey = ephemeralKey

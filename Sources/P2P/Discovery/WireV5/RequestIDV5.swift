@@ -1,22 +1,22 @@
 import Primitives
 
 /// The id of a request, up to eight bytes, which its response repeats (discv5-wire.md, "Protocol Messages").
-public struct RequestIDV5: Hashable, Sendable {
+package struct RequestIDV5: Hashable, Sendable {
     /// The maximum size of an id, in bytes.
-    public static let maxByteCount = 8
+    package static let maxByteCount = 8
 
     /// The bytes as a big-endian number.
     private let value: UInt64
     private let count: UInt8
 
     /// An id of eight bytes.
-    public init(_ number: UInt64) {
+    package init(_ number: UInt64) {
         value = number
         count = 8
     }
 
     /// The id with these bytes; nil for more than eight.
-    public init?(_ bytes: some Collection<UInt8>) {
+    package init?(_ bytes: some Collection<UInt8>) {
         guard bytes.count <= Self.maxByteCount else { return nil }
         value = UInt64(bigEndianBytes: bytes)
         count = UInt8(bytes.count)
@@ -26,12 +26,12 @@ public struct RequestIDV5: Hashable, Sendable {
     var number: UInt64? { count == 8 ? value : nil }
 
     /// The bytes on the wire.
-    public var bytes: [UInt8] { withUnsafeBytes(of: value.bigEndian) { Array($0.suffix(Int(count))) } }
+    package var bytes: [UInt8] { withUnsafeBytes(of: value.bigEndian) { Array($0.suffix(Int(count))) } }
 }
 
 extension RequestIDV5: ExpressibleByArrayLiteral {
     /// The id with these bytes. More than eight trap.
-    public init(arrayLiteral bytes: UInt8...) {
+    package init(arrayLiteral bytes: UInt8...) {
         precondition(bytes.count <= Self.maxByteCount, "a request id has at most eight bytes")
         value = UInt64(bigEndianBytes: bytes)
         count = UInt8(bytes.count)

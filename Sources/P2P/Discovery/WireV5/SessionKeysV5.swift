@@ -1,17 +1,17 @@
-public import EthCrypto
-public import Primitives
+package import EthCrypto
+package import Primitives
 
 /// The keys of a session, and the proof of identity by which it begins (discv5-theory.md, "Handshake Steps").
-public struct SessionKeysV5: Hashable, Sendable {
+package struct SessionKeysV5: Hashable, Sendable {
     /// The 16-byte key for messages from the initiator, the node that responded to the WHOAREYOU packet.
-    public let initiator: [UInt8]
+    package let initiator: [UInt8]
     /// The 16-byte key for messages from the recipient, the node that sent the WHOAREYOU packet.
-    public let recipient: [UInt8]
+    package let recipient: [UInt8]
 
     /// - Parameters:
     ///   - secret: the ECDH shared secret of one node's ephemeral key and the other's static key, a compressed point.
     ///   - challenge: the challenge-data: the masking-iv and the header of the WHOAREYOU packet.
-    public init(secret: [UInt8], challenge: [UInt8], initiator: NodeID, recipient: NodeID) {
+    package init(secret: [UInt8], challenge: [UInt8], initiator: NodeID, recipient: NodeID) {
         let info = Array("discovery v5 key agreement".utf8) + initiator.bytes + recipient.bytes
         let keys = HKDFSHA256.derive(secret, salt: challenge, info: info, count: 32)
         self.initiator = Array(keys.prefix(16))
@@ -26,7 +26,7 @@ public struct SessionKeysV5: Hashable, Sendable {
     ///   - challenge: the challenge-data of the WHOAREYOU packet.
     ///   - key: the recipient's private key.
     /// - Complexity: a signature check, a square root and a multiplication on the curve (about 70 us).
-    public init?(accepting handshake: HandshakeV5, of sender: PublicKey, challenge: [UInt8], by key: PrivateKey) {
+    package init?(accepting handshake: HandshakeV5, of sender: PublicKey, challenge: [UInt8], by key: PrivateKey) {
         let recipient = key.publicKey.nodeID
         guard
             Self.verify(
@@ -43,7 +43,7 @@ public struct SessionKeysV5: Hashable, Sendable {
     }
 
     /// The initiator's id-signature, 64 bytes.
-    public static func sign(
+    package static func sign(
         _ challenge: [UInt8], ephemeralKey: [UInt8], recipient: NodeID, by key: PrivateKey
     ) -> [UInt8] {
         let signature = key.sign(proof(challenge, ephemeralKey, recipient))
@@ -51,7 +51,7 @@ public struct SessionKeysV5: Hashable, Sendable {
     }
 
     /// Whether a signature of 64 bytes is that of the initiator's key.
-    public static func verify(
+    package static func verify(
         _ signature: [UInt8], _ challenge: [UInt8], ephemeralKey: [UInt8], recipient: NodeID, by key: PublicKey
     ) -> Bool {
         Signature(signature + [0])?.verify(proof(challenge, ephemeralKey, recipient), by: key) ?? false

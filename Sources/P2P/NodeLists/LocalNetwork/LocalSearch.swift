@@ -1,19 +1,19 @@
-public import NodeRecord
-public import Primitives
-public import SansIO
+package import NodeRecord
+package import Primitives
+package import SansIO
 
 /// Finds nodes on the local network by multicast DNS (RFC 6762), and announces this one there.
 ///
 /// It is a sans-I/O state machine: the owner sends the output of `datagrams` to both multicast groups, and passes
 /// incoming datagrams to `received`. A node queries at startup and then at increasing intervals; responses are
 /// multicast.
-public struct LocalSearch: Sendable {
+package struct LocalSearch: Sendable {
     /// The port that all messages come from and go to (RFC 6762, section 3).
-    public static let port: UInt16 = 5353
+    package static let port: UInt16 = 5353
     /// The IPv4 multicast group, 224.0.0.251.
-    public static let groupV4 = Endpoint(ip: .v4(0xe000_00fb), port: port)
+    package static let groupV4 = Endpoint(ip: .v4(0xe000_00fb), port: port)
     /// The IPv6 multicast group, ff02::fb. Messages are sent to it on each interface.
-    public static let groupV6 = Endpoint(ip: .v6(0xff02_0000_0000_0000, 0xfb), port: port)
+    package static let groupV6 = Endpoint(ip: .v6(0xff02_0000_0000_0000, 0xfb), port: port)
 
     /// The interval between the first two queries. It doubles after each query, up to `longestPause`.
     private static let firstPause = Duration.seconds(1)
@@ -31,18 +31,18 @@ public struct LocalSearch: Sendable {
     private var verifications: TokenBucket
 
     /// Creates a search that starts at `now`.
-    public init(now: Instant) {
+    package init(now: Instant) {
         nextQuestion = now
         verifications = TokenBucket(burst: 100, perSecond: 20, now: now)
     }
 
     /// The time at which to call `datagrams`.
-    public var deadline: Instant { min(nextQuestion, nextAnswer ?? .distantFuture) }
+    package var deadline: Instant { min(nextQuestion, nextAnswer ?? .distantFuture) }
 
     /// The datagrams to send now.
     ///
     /// - Parameter record: this node's own record.
-    public mutating func datagrams(announcing record: NodeRecord, now: Instant) -> [[UInt8]] {
+    package mutating func datagrams(announcing record: NodeRecord, now: Instant) -> [[UInt8]] {
         var datagrams: [[UInt8]] = []
         if nextQuestion <= now {
             datagrams.append(MulticastMessage.questionBytes)
@@ -63,7 +63,7 @@ public struct LocalSearch: Sendable {
     /// - Returns: the announced nodes, each at the datagram's source address. They are unverified: any host on the
     ///   local network can announce any node. If the source is a link-local IPv6 address, a routable IPv6 address in
     ///   the record is used instead, because the node may listen only on that one.
-    public mutating func received(
+    package mutating func received(
         _ bytes: [UInt8], from source: Endpoint, now: Instant, using random: inout NodeRandom
     ) -> [NodeContact] {
         guard source.port == Self.port, let message = MulticastMessage(bytes) else { return [] }

@@ -6,7 +6,7 @@ extension NodeList {
     ///     of this, and at least 60.
     ///   - nameServer: the zone's name server, which must be outside the zone. With it, the file is a complete zone
     ///     with SOA and NS records; nil writes only the TXT records.
-    public func zone(ttl: Int, nameServer: String? = nil) -> String {
+    package func zone(ttl: Int, nameServer: String? = nil) -> String {
         var lines = ["$ORIGIN \(url.domain)."]
         if let nameServer {
             // Secondary name servers transfer a zone again when its 32-bit serial number has increased (RFC 1982).
@@ -59,7 +59,7 @@ extension NodeList {
 
     /// The TXT records of a zone file by domain name, each with its strings joined. It reads the simple form that `zone`
     /// writes: one record a line, names relative to `$ORIGIN`, texts in quotes. Other lines are ignored.
-    public static func texts(inZone zone: String) -> [String: String] {
+    package static func texts(inZone zone: String) -> [String: String] {
         var texts: [String: String] = [:]
         var origin = ""
         for line in zone.split(separator: "\n") {

@@ -1,24 +1,24 @@
-public import EthCrypto
-public import NodeRecord
+package import EthCrypto
+package import NodeRecord
 import Primitives
 
 /// A whole node list (EIP-1459): the records of nodes and links to other lists, as a signed tree of TXT records.
-public struct NodeList: Sendable {
+package struct NodeList: Sendable {
     /// The maximum number of entries in a list that is read. A new list may have half as many nodes and links.
-    public static let maxCount = 100_000
+    package static let maxCount = 100_000
     /// The maximum number of names in a written branch, so that it fits into a DNS response of 512 bytes.
     private static let branchSize = 13
 
     /// The address of the list.
-    public let url: NodeListURL
+    package let url: NodeListURL
     /// The sequence number, which increases with each change of the list.
-    public let sequence: UInt64
+    package let sequence: UInt64
     /// The nodes, in the order of their ids.
-    public let records: [NodeRecord]
+    package let records: [NodeRecord]
     /// Other lists that this one recommends.
-    public let links: [NodeListURL]
+    package let links: [NodeListURL]
     /// The TXT records by domain name.
-    public let texts: [String: String]
+    package let texts: [String: String]
 
     /// Signs a list.
     ///
@@ -26,7 +26,7 @@ public struct NodeList: Sendable {
     ///   - domain: the name at which the list will be served.
     ///   - sequence: must be greater than that of the list's last version.
     /// - Throws: `invalidDomain`, `tooManyEntries`.
-    public init(
+    package init(
         of records: some Sequence<NodeRecord>, links: [NodeListURL] = [], domain: String, sequence: UInt64,
         signedBy key: PrivateKey
     ) throws(NodeListError) {
@@ -71,7 +71,7 @@ public struct NodeList: Sendable {
     ///
     /// - Parameter texts: the TXT records by domain name. Those that aren't part of the list are ignored.
     /// - Throws: the first fault found.
-    public init(_ url: NodeListURL, verifying texts: [String: String]) throws(NodeListError) {
+    package init(_ url: NodeListURL, verifying texts: [String: String]) throws(NodeListError) {
         var byName: [String: String] = [:]
         for (name, text) in texts { byName[name.lowercased()] = text }
         let root = try NodeListRoot(of: url, in: byName[url.domain].map { [$0] } ?? [])

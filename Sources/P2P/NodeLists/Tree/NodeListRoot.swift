@@ -3,7 +3,7 @@ import NodeRecord
 import Primitives
 
 /// The signed root of a node list (EIP-1459).
-public struct NodeListRoot: Hashable, Sendable {
+package struct NodeListRoot: Hashable, Sendable {
     static let prefix = "enrtree-root:v1 "
 
     /// The name of the entry from which all nodes can be reached.
@@ -11,7 +11,7 @@ public struct NodeListRoot: Hashable, Sendable {
     /// The name of the entry from which all links to other lists can be reached.
     let links: EntryName
     /// The sequence number, which increases with each change of the list.
-    public let sequence: UInt64
+    package let sequence: UInt64
     /// The 65-byte signature. As in go-ethereum, verification ignores the last byte, the recovery id.
     private let signature: [UInt8]
 

@@ -2,14 +2,14 @@
 ///
 /// It persists across restarts. Otherwise an attacker who controls a name server could replay an old version of a list
 /// whose nodes have since been compromised.
-public struct ListSequences: Hashable, Sendable {
+package struct ListSequences: Hashable, Sendable {
     /// The maximum number of lists.
     static let maxCount = 64
 
     private var numbers: [NodeListURL: UInt64] = [:]
 
     /// Creates an empty set of sequence numbers.
-    public init() {}
+    package init() {}
 
     /// Combines the sequence numbers of the lists in use with those of `earlier`, which are kept only up to `maxCount`.
     init(of lists: [(url: NodeListURL, sequence: UInt64)], after earlier: ListSequences) {
@@ -20,7 +20,7 @@ public struct ListSequences: Hashable, Sendable {
     }
 
     /// Parses the output of `text`, skipping malformed lines.
-    public init(text: some StringProtocol) {
+    package init(text: some StringProtocol) {
         for line in text.split(separator: "\n").prefix(Self.maxCount) {
             let parts = line.split(separator: " ")
             guard parts.count == 2, let url = try? NodeListURL(parts[0]), let sequence = UInt64(parts[1]) else {
@@ -31,7 +31,7 @@ public struct ListSequences: Hashable, Sendable {
     }
 
     /// A line for each list, with its URL and the number.
-    public var text: String { sorted.map { "\($0.url) \($0.sequence)\n" }.joined() }
+    package var text: String { sorted.map { "\($0.url) \($0.sequence)\n" }.joined() }
 
     /// The number of a list; nil if it was never seen.
     subscript(_ url: NodeListURL) -> UInt64? { numbers[url] }

@@ -1,13 +1,13 @@
-public import NodeRecord
-public import SansIO
+package import NodeRecord
+package import SansIO
 
 /// An incremental crawler of DNS node lists (EIP-1459). It makes a few lookups at a time, and only on demand.
 ///
 /// It is a sans-I/O state machine: `lookups` returns the DNS queries to make, and `answered` takes their results. Lists
 /// take equal turns, so a large one can't starve the others.
-public struct NodeListWalk: Sendable {
+package struct NodeListWalk: Sendable {
     /// The result of a lookup.
-    public enum Outcome: Sendable {
+    package enum Outcome: Sendable {
         /// A node record, with the URL of the configured list that contains it or links to it.
         case node(NodeRecord, of: NodeListURL)
         /// The list can't be read, and is retried after `again`. Repeats of the same error are reported as `nothing`.
@@ -48,7 +48,7 @@ public struct NodeListWalk: Sendable {
     ///   - urls: the configured lists.
     ///   - sequences: the sequence numbers from an earlier walk. A root with a lower number is refused.
     ///   - lookupsPerSecond: by default 3, like go-ethereum.
-    public init(
+    package init(
         _ urls: [NodeListURL], after sequences: ListSequences = ListSequences(), lookupsPerSecond: Double = 3,
         now: Instant
     ) {
@@ -58,15 +58,15 @@ public struct NodeListWalk: Sendable {
     }
 
     /// The URLs of all known lists, including those reached through links.
-    public var urls: [NodeListURL] { lists.map(\.url) }
+    package var urls: [NodeListURL] { lists.map(\.url) }
 
     /// The sequence numbers to keep for the next walk.
-    public var sequences: ListSequences {
+    package var sequences: ListSequences {
         ListSequences(of: lists.compactMap { list in list.sequence.map { (list.url, $0) } }, after: earlier)
     }
 
     /// Whether every entry of every list has been looked up, so nothing happens before the roots are due again.
-    public func isComplete(now: Instant) -> Bool {
+    package func isComplete(now: Instant) -> Bool {
         pending.isEmpty && !lists.contains { $0.hasItems || $0.rootDue.map { $0 <= now } ?? false }
     }
 
@@ -84,7 +84,7 @@ public struct NodeListWalk: Sendable {
     }
 
     /// The time at which `lookups` is to be called next, while nodes are wanted.
-    public func deadline(now: Instant) -> Instant? {
+    package func deadline(now: Instant) -> Instant? {
         let work = lists.compactMap { list in
             (list.hasItems ? now : list.rootDue).map { max($0, list.restsUntil, now + Self.pace) }
         }
@@ -93,12 +93,12 @@ public struct NodeListWalk: Sendable {
 
     /// Suspends lookups until `moment` for a configured list and the lists that it links to. Call it when no more of
     /// its nodes are needed.
-    public mutating func rest(_ url: NodeListURL, until moment: Instant) {
+    package mutating func rest(_ url: NodeListURL, until moment: Instant) {
         for index in lists.indices where lists[index].origin == url { lists[index].restsUntil = moment }
     }
 
     /// Returns the lookups to start now. Call it while more nodes are needed.
-    public mutating func lookups(now: Instant, using random: inout NodeRandom) -> [TextLookup] {
+    package mutating func lookups(now: Instant, using random: inout NodeRandom) -> [TextLookup] {
         for (number, lookup) in pending.sorted(by: { $0.key < $1.key }) where lookup.deadline <= now {
             pending[number] = nil
             if let item = lookup.item { lists[lookup.list].miss(item) }
@@ -141,7 +141,7 @@ public struct NodeListWalk: Sendable {
     ///
     /// - Parameter texts: the TXT records at the name, each with its strings joined; empty if there are none, nil if no name
     ///   server has answered.
-    public mutating func answered(_ lookup: TextLookup, _ texts: [String]?, now: Instant) -> Outcome {
+    package mutating func answered(_ lookup: TextLookup, _ texts: [String]?, now: Instant) -> Outcome {
         guard let request = pending.removeValue(forKey: lookup.number) else { return .nothing }
         let url = lists[request.list].url
         guard let item = request.item else {

@@ -1,5 +1,5 @@
-public import DevP2P
-public import Primitives
+package import DevP2P
+package import Primitives
 
 /// The connection of a *sidecar*, an external plugin that serves a capability, to that capability's Unix socket.
 ///
@@ -9,16 +9,16 @@ public import Primitives
 /// The session translates the plugin's bytes into commands for the capability's `Relay`, and the relay's events into
 /// bytes. If the plugin is slow, events wait in a bounded `RelayQueue`, and are encoded only when the socket is
 /// writable.
-public struct SidecarSession: Sendable {
+package struct SidecarSession: Sendable {
     /// A command for the relay.
-    public typealias Command = RelayCommand<RawMessage>
+    package typealias Command = RelayCommand<RawMessage>
 
     /// The result of `receive`.
-    public struct Outcome: Sendable {
+    package struct Outcome: Sendable {
         /// Commands to pass to the relay, in order.
-        public internal(set) var commands: [Command] = []
+        package internal(set) var commands: [Command] = []
         /// Whether the plugin requests to be attached: respond with `grant` or `refuse`.
-        public internal(set) var wantsAttachment = false
+        package internal(set) var wantsAttachment = false
     }
 
     private enum Stage: Equatable {
@@ -30,7 +30,7 @@ public struct SidecarSession: Sendable {
     }
 
     /// The version of the protocol between the plugin and the node.
-    public static let version: UInt8 = 1
+    package static let version: UInt8 = 1
 
     private let capability: CapabilityDescriptor
     private let own: PublicKey
@@ -46,7 +46,7 @@ public struct SidecarSession: Sendable {
     /// - Parameters:
     ///   - own: the node's public key, which is sent to the plugin.
     ///   - maxQueuedBytes: the maximum total size of the messages that are queued for the plugin.
-    public init(
+    package init(
         _ capability: CapabilityDescriptor, own: PublicKey, maxQueuedMessages: Int = 4096,
         maxQueuedBytes: Int = 16 << 20
     ) {
@@ -59,10 +59,10 @@ public struct SidecarSession: Sendable {
     }
 
     /// Whether the session has ended: the socket is to be closed once all bytes are written.
-    public var hasEnded: Bool { stage == .ended }
+    package var hasEnded: Bool { stage == .ended }
 
     /// The number given to `grant`; nil unless the plugin is attached.
-    public var attachment: UInt64? {
+    package var attachment: UInt64? {
         switch stage {
         case .attaching(let number), .serving(let number): number
         case .greeting, .asking, .ended: nil
@@ -72,7 +72,7 @@ public struct SidecarSession: Sendable {
     // MARK: From the plugin
 
     /// Handles bytes from the plugin, in chunks of any size. Bytes after the end of the session are dropped.
-    public mutating func receive(_ bytes: ArraySlice<UInt8>) -> Outcome {
+    package mutating func receive(_ bytes: ArraySlice<UInt8>) -> Outcome {
         var outcome = Outcome()
         guard !hasEnded else { return outcome }
         frames.append(bytes)
@@ -112,7 +112,7 @@ public struct SidecarSession: Sendable {
     ///
     /// - Returns: the command to pass to the relay before the commands from `receive`; nil unless the plugin is waiting
     ///   to be attached.
-    public mutating func grant(_ number: UInt64) -> Command? {
+    package mutating func grant(_ number: UInt64) -> Command? {
         guard stage == .asking else { return nil }
         stage = .attaching(number)
         SidecarNotice.attached(capability, own: own).write(to: &output)
@@ -120,7 +120,7 @@ public struct SidecarSession: Sendable {
     }
 
     /// Sends the plugin the reason, and ends the session.
-    public mutating func refuse(_ error: SidecarError) {
+    package mutating func refuse(_ error: SidecarError) {
         guard !hasEnded else { return }
         stage = .ended
         discardedCount = queue.undeliveredCount
@@ -131,7 +131,7 @@ public struct SidecarSession: Sendable {
     // MARK: To the plugin
 
     /// Handles an event of the relay. Events for a previously attached plugin are dropped.
-    public mutating func relay(_ event: RelayEvent<RawMessage>) {
+    package mutating func relay(_ event: RelayEvent<RawMessage>) {
         switch (stage, event) {
         case (.attaching(let number), .attached(let granted, _)) where granted == number:
             stage = .serving(number)
@@ -152,11 +152,11 @@ public struct SidecarSession: Sendable {
     package mutating func relayLoss(of count: UInt64) { if isServing, count > 0 { queue.lose(count) } }
 
     /// Whether there are bytes to write.
-    public var hasBytes: Bool { !output.isEmpty || !queue.isEmpty }
+    package var hasBytes: Bool { !output.isEmpty || !queue.isEmpty }
 
     /// Removes and returns the bytes to write: whole frames, until there are at least `count` bytes or none are left.
     /// Call it when the socket is writable.
-    public mutating func takeBytes(about count: Int = 1 << 16) -> [UInt8] {
+    package mutating func takeBytes(about count: Int = 1 << 16) -> [UInt8] {
         while output.count < count, let item = queue.popFirst() {
             switch item {
             case .joined(let peer): SidecarNotice.joined(peer).write(to: &output)

@@ -1,18 +1,18 @@
-public import Discovery
-public import EthCrypto
-public import Logging
-public import NIOCore
+package import Discovery
+package import EthCrypto
+package import Logging
+package import NIOCore
 import NIOPosix
-public import NodeRecord
+package import NodeRecord
 import Primitives
 import SansIO
 
 /// A discovery-only node, such as a bootnode. It has a UDP port but no TCP port, and many can run in one process.
 ///
 /// It is `@unchecked Sendable`: its mutable state is confined to `loop`.
-public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendable {
+package final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendable {
     /// The node record (ENR), with the port that was bound.
-    public let record: NodeRecord
+    package let record: NodeRecord
 
     private let loop: any EventLoop
     private let clock: NodeClock
@@ -27,7 +27,7 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
     ///     other nodes.
     ///   - port: the UDP port, 0 for any free one.
     /// - Throws: if the port can't be bound.
-    public static func start(
+    package static func start(
         _ key: PrivateKey, versions: DiscoveryVersions, host: String, port: UInt16, bootnodes: [NodeContact],
         logger: Logger = Logger(label: "starling.discovery")
     ) async throws(BindError) -> DiscoveryNode {
@@ -67,7 +67,7 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
     }
 
     /// Called by the event loop at the deadline.
-    public func handleScheduledCallback(eventLoop: some EventLoop) {
+    package func handleScheduledCallback(eventLoop: some EventLoop) {
         timer.fired()
         discovery.wall = WallClock(offset: clock.wallOffset)
         discovery.deadlineReached(now: clock.now)
@@ -90,7 +90,7 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
 
     /// The current node record, whose address may have been learned from other nodes, and the nodes that responded
     /// recently.
-    public var state: (record: NodeRecord, found: [NodeContact]) {
+    package var state: (record: NodeRecord, found: [NodeContact]) {
         get async {
             let state = try? await loop.submit { (self.discovery.localRecord, self.discovery.liveContacts) }.get()
             return state ?? (record, [])
@@ -98,7 +98,7 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
     }
 
     /// Closes the port.
-    public func stop() async {
+    package func stop() async {
         let closed = try? await loop.submit {
             self.timer.cancel()
             return self.socket.close()

@@ -1,7 +1,7 @@
-public import DevP2P
+package import DevP2P
 
 /// An action that a mesh's owner must perform. Topics are identified by the numbers that the owner has assigned.
-public enum TopicAction: Hashable, Sendable {
+package enum TopicAction: Hashable, Sendable {
     /// Tell a peer that this node has added it to its mesh of a topic.
     case graft(Int, ConnectionID)
     /// Tell a peer that this node has removed it from its mesh, with the backoff and other subscribers to try.

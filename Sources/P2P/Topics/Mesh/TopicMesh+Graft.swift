@@ -1,10 +1,10 @@
-public import DevP2P
-public import SansIO
+package import DevP2P
+package import SansIO
 
 // Mesh membership.
 extension TopicMesh {
     /// Handles a graft: a peer has added this node to its mesh of a topic, and expects the same in return.
-    public mutating func receivedGraft(_ topic: Int, from peer: ConnectionID, now: Instant, random: inout NodeRandom) {
+    package mutating func receivedGraft(_ topic: Int, from peer: ConnectionID, now: Instant, random: inout NodeRandom) {
         guard let slot = slots[peer], isJoined(topic), let state = topics[topic] else { return }
         guard !state.mesh.contains(slot) else { return }
         let standing = state.standing(slot)
@@ -30,7 +30,7 @@ extension TopicMesh {
     /// Handles a prune: a peer has removed this node from its mesh of a topic.
     ///
     /// - Returns: whether the contacts in the prune can be used.
-    public mutating func receivedPrune(
+    package mutating func receivedPrune(
         _ topic: Int, backoff: Duration, from peer: ConnectionID, now: Instant
     ) -> Bool {
         guard let slot = slots[peer], isJoined(topic) else { return false }

@@ -1,10 +1,10 @@
 import DevP2P
-public import SansIO
+package import SansIO
 
 // The heartbeat: grafts and prunes, announces messages, removes old ones, and lets scores decay.
 extension TopicMesh {
     /// Handles heartbeats and timeouts. Call it when `deadline` is reached.
-    public mutating func deadlineReached(now: Instant, random: inout NodeRandom) {
+    package mutating func deadlineReached(now: Instant, random: inout NodeRandom) {
         keepPromises(now: now, random: &random)
         announce(urgent, random: &random)
         urgent = []

@@ -1,5 +1,5 @@
-public import DevP2P
-public import SansIO
+package import DevP2P
+package import SansIO
 
 /// A message that was announced and hasn't arrived.
 ///
@@ -37,7 +37,7 @@ struct WantedMessage: Sendable {
 // Announcements, requests and refusals.
 extension TopicMesh {
     /// Handles an announcement. New messages are requested if they don't arrive by themselves.
-    public mutating func receivedHave(_ ids: [TopicMessageID], topic: Int, from peer: ConnectionID, now: Instant) {
+    package mutating func receivedHave(_ ids: [TopicMessageID], topic: Int, from peer: ConnectionID, now: Instant) {
         guard let slot = slots[peer] else { return }
         isAtRest = false
         peers[slot].haves += 1
@@ -70,7 +70,7 @@ extension TopicMesh {
     }
 
     /// Handles a request for messages. A peer gets each message at most once.
-    public mutating func receivedWant(_ ids: [TopicMessageID], from peer: ConnectionID) {
+    package mutating func receivedWant(_ ids: [TopicMessageID], from peer: ConnectionID) {
         guard let slot = slots[peer] else { return }
         isAtRest = false
         peers[slot].wantIDs += ids.count
@@ -89,7 +89,7 @@ extension TopicMesh {
     }
 
     /// Handles a `dontWant`: the peer already has these messages, so they aren't sent to it.
-    public mutating func receivedDontWant(_ ids: [TopicMessageID], from peer: ConnectionID) {
+    package mutating func receivedDontWant(_ ids: [TopicMessageID], from peer: ConnectionID) {
         guard let slot = slots[peer] else { return }
         isAtRest = false
         peers[slot].dontWantIDs += ids.count

@@ -1,10 +1,10 @@
-public import DevP2P
-public import SansIO
+package import DevP2P
+package import SansIO
 
 // Receiving, validating and relaying messages.
 extension TopicMesh {
     /// The result of `received`.
-    public enum Reception: Hashable, Sendable {
+    package enum Reception: Hashable, Sendable {
         /// New: the topic's owner validates it, then calls `validated`.
         case new
         /// Received before.
@@ -14,10 +14,10 @@ extension TopicMesh {
     }
 
     /// Whether a message was received before, or is one of this node's own.
-    public func hasSeen(_ id: TopicMessageID) -> Bool { seen.contains(id) }
+    package func hasSeen(_ id: TopicMessageID) -> Bool { seen.contains(id) }
 
     /// Whether a message is stored and was accepted, so that peers may request it.
-    public func isAccepted(_ id: TopicMessageID) -> Bool { cache[id]?.isAccepted == true }
+    package func isAccepted(_ id: TopicMessageID) -> Bool { cache[id]?.isAccepted == true }
 
     /// Handles a message from a peer. Call it once for each copy.
     ///
@@ -25,7 +25,7 @@ extension TopicMesh {
     ///   - isPulled: the result of an earlier `arrived` for this message, if there was one.
     ///   - refuses: whether to send the mesh neighbours `dontWant` for a large message. Pass false if the content may
     ///     prove wrong, because they would then not send the right one. Pulling peers get `dontWant` either way.
-    public mutating func received(
+    package mutating func received(
         _ id: TopicMessageID, bytes: Int, topic: Int, from peer: ConnectionID, isPulled: Bool = false,
         refuses: Bool = true, now: Instant
     ) -> Reception {
@@ -55,7 +55,7 @@ extension TopicMesh {
     ///     later.
     ///   - isReported: whether a rejection is reported as an offence of the sender; false if the owner reports it
     ///     itself.
-    public mutating func validated(
+    package mutating func validated(
         _ id: TopicMessageID, _ verdict: TopicVerdict, isAnnounced: Bool = true, isReported: Bool = true
     ) {
         guard let message = cache[id], !message.isAccepted else { return }
@@ -80,7 +80,7 @@ extension TopicMesh {
 
     /// Sends a message of this node to all subscribers with at least `gossipScore`, in the mesh or not, so that the
     /// mesh neighbours can't censor it (gossipsub's flood publishing).
-    public mutating func publish(_ id: TopicMessageID, bytes: Int, topic: Int, now: Instant) {
+    package mutating func publish(_ id: TopicMessageID, bytes: Int, topic: Int, now: Instant) {
         enter(id, bytes: bytes, topic: topic, now: now)
         guard let message = cache[id], !message.isAccepted, let subscribers = topics[topic]?.subscribers else { return }
         let willing = PeerSet(subscribers.filter { score($0) >= limits.gossipScore })
@@ -88,13 +88,13 @@ extension TopicMesh {
     }
 
     /// Relays a message that arrived outside the mesh, or that left the cache while it was being validated.
-    public mutating func relay(_ id: TopicMessageID, bytes: Int, topic: Int, isAnnounced: Bool, now: Instant) {
+    package mutating func relay(_ id: TopicMessageID, bytes: Int, topic: Int, isAnnounced: Bool, now: Instant) {
         enter(id, bytes: bytes, topic: topic, now: now)
         validated(id, .accept, isAnnounced: isAnnounced)
     }
 
     /// Starts announcing a message that was accepted with `isAnnounced` false.
-    public mutating func announce(_ id: TopicMessageID) {
+    package mutating func announce(_ id: TopicMessageID) {
         guard let message = cache[id], message.isAccepted, message.announcedFrom == nil else { return }
         cache[id]?.announcedFrom = beat
         hurry(id)
@@ -109,7 +109,7 @@ extension TopicMesh {
     /// complete. Until then other announcers are still asked for it, because this copy may prove invalid.
     ///
     /// - Returns: whether this peer was asked for the message.
-    public mutating func arrived(_ id: TopicMessageID, from peer: ConnectionID, now: Instant) -> Bool {
+    package mutating func arrived(_ id: TopicMessageID, from peer: ConnectionID, now: Instant) -> Bool {
         guard let slot = slots[peer] else { return false }
         // Like `dontWant`: the peer has the message.
         if !seen.contains(id) { refusals.insert(slot, for: id, limit: limits.maxRefusals) }
@@ -117,15 +117,15 @@ extension TopicMesh {
     }
 
     /// Removes the sender of a message that was first received with wrong content, so that it gets no credit.
-    public mutating func disowned(_ id: TopicMessageID) { cache[id]?.source = nil }
+    package mutating func disowned(_ id: TopicMessageID) { cache[id]?.source = nil }
 
     /// Whether a peer's messages are processed: false if its score is too low.
-    public func listens(to peer: ConnectionID) -> Bool {
+    package func listens(to peer: ConnectionID) -> Bool {
         slots[peer].map { score($0) >= limits.graylistScore } ?? false
     }
 
     /// Records that a message was not sent to some peers. The owner announces it to them, and they may request it.
-    public mutating func withheld(_ id: TopicMessageID, from peers: [ConnectionID]) {
+    package mutating func withheld(_ id: TopicMessageID, from peers: [ConnectionID]) {
         for slot in peers.compactMap({ slots[$0] }) {
             cache[id]?.receivers.remove(slot)
             cache[id]?.told.insert(slot)

@@ -1,11 +1,11 @@
 import DequeModule
-public import DevP2P
+package import DevP2P
 import SansIO
 
 // Peer scores.
 extension TopicMesh {
     /// The score of a peer: the points for first deliveries, minus penalties. 0 for an unknown peer.
-    public func score(of peer: ConnectionID) -> Double { slots[peer].map { score($0) } ?? 0 }
+    package func score(of peer: ConnectionID) -> Double { slots[peer].map { score($0) } ?? 0 }
 
     func score(_ slot: Int) -> Double {
         var earned = 0.0

@@ -1,5 +1,5 @@
-public import DevP2P
-public import SansIO
+package import DevP2P
+package import SansIO
 
 /// A gossip mesh: gossipsub v1.0 to v1.2, with a different wire format.
 ///
@@ -15,15 +15,15 @@ public import SansIO
 /// stores their content, and assigns each topic a small number. Every call appends actions, which the owner removes
 /// with `takeActions`. `TopicLimits` bounds all state. The same calls with the same randomness lead to the same
 /// actions.
-public struct TopicMesh: Sendable {
+package struct TopicMesh: Sendable {
     /// The maximum number of peers.
-    public static let maxPeers = PeerSet.capacity
+    package static let maxPeers = PeerSet.capacity
 
     /// The parameters of the mesh.
-    public let limits: TopicLimits
+    package let limits: TopicLimits
 
     /// The actions since the last `takeActions`.
-    public internal(set) var actions: [TopicAction] = []
+    package internal(set) var actions: [TopicAction] = []
 
     /// The topics by number; nil for a number that this node doesn't use.
     var topics: [MeshTopic?] = []
@@ -51,14 +51,14 @@ public struct TopicMesh: Sendable {
     /// Whether the next heartbeat would have nothing to do: this node has no topic, and no counter is above zero.
     var isAtRest = true
 
-    public init(limits: TopicLimits = TopicLimits()) {
+    package init(limits: TopicLimits = TopicLimits()) {
         self.limits = limits
         seen = RecentSet(capacity: max(1, limits.maxSeen), lifetime: limits.seenLifetime)
         retained = RetainedPeers(capacity: limits.maxRetained)
     }
 
     /// Removes and returns the actions since the last call, in order.
-    public mutating func takeActions() -> [TopicAction] {
+    package mutating func takeActions() -> [TopicAction] {
         defer { actions = [] }
         return actions
     }
@@ -66,7 +66,7 @@ public struct TopicMesh: Sendable {
     /// When to call `deadlineReached` next; nil for never. It is the earliest of the next request round, a pending
     /// urgent announcement, and the next heartbeat. Heartbeats pause while the mesh is at rest, or has neither peers
     /// nor messages.
-    public var deadline: Instant? {
+    package var deadline: Instant? {
         mutating get {
             let beat = isAtRest || slots.isEmpty && cache.count == 0 ? nil : nextBeat
             let urgent = urgent.first.flatMap { cache[$0]?.arrived }
@@ -77,7 +77,7 @@ public struct TopicMesh: Sendable {
     // MARK: Topics
 
     /// Joins a topic under a number below `Topic.maxCount`. Call `peerSubscribed` for each peer that has it.
-    public mutating func join(_ topic: Int) {
+    package mutating func join(_ topic: Int) {
         precondition(topic >= 0 && topic < Topic.maxCount, "topics have small numbers")
         while topics.count <= topic { topics.append(nil) }
         if topics[topic] == nil { topics[topic] = MeshTopic() }
@@ -85,10 +85,10 @@ public struct TopicMesh: Sendable {
     }
 
     /// Whether this node is in the topic with this number.
-    public func isJoined(_ topic: Int) -> Bool { topics.indices.contains(topic) && topics[topic] != nil }
+    package func isJoined(_ topic: Int) -> Bool { topics.indices.contains(topic) && topics[topic] != nil }
 
     /// The neighbours in a topic's mesh, in the order of their slots.
-    public func neighbours(in topic: Int) -> [ConnectionID] {
+    package func neighbours(in topic: Int) -> [ConnectionID] {
         guard isJoined(topic) else { return [] }
         return topics[topic]?.mesh.compactMap { peers[$0].connection } ?? []
     }
@@ -103,7 +103,7 @@ public struct TopicMesh: Sendable {
     ///     choose it.
     /// - Returns: false if there are `maxPeers` already. Then the peer is ignored.
     @discardableResult
-    public mutating func peerJoined(
+    package mutating func peerJoined(
         _ peer: ConnectionID, identity: UInt64, isOutbound: Bool, now: Instant, random: inout NodeRandom
     ) -> Bool {
         guard slots[peer] == nil else { return true }
@@ -133,7 +133,7 @@ public struct TopicMesh: Sendable {
 
     /// Removes a peer that has disconnected. Messages that were requested from it are requested from other announcers,
     /// and the next heartbeat refills the meshes.
-    public mutating func peerLeft(_ peer: ConnectionID, now: Instant) {
+    package mutating func peerLeft(_ peer: ConnectionID, now: Instant) {
         guard let slot = slots.removeValue(forKey: peer) else { return }
         retained.insert(past(of: slot, now: now), for: peers[slot].identity, now: now, limits: limits)
         peers[slot] = MeshPeer()
@@ -160,10 +160,10 @@ public struct TopicMesh: Sendable {
     }
 
     /// Whether a peer takes part in the mesh.
-    public func knows(_ peer: ConnectionID) -> Bool { slots[peer] != nil }
+    package func knows(_ peer: ConnectionID) -> Bool { slots[peer] != nil }
 
     /// Records that a peer has subscribed to a topic of this node. It is grafted at once while the mesh has room.
-    public mutating func peerSubscribed(_ peer: ConnectionID, to topic: Int, now: Instant) {
+    package mutating func peerSubscribed(_ peer: ConnectionID, to topic: Int, now: Instant) {
         guard let slot = slots[peer], isJoined(topic), topics[topic]?.subscribers.contains(slot) == false else {
             return
         }

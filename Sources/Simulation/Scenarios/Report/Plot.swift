@@ -3,15 +3,15 @@ import Primitives
 import StarlingLab
 
 /// A line plot as inline SVG. Its colours come from `style`, for light and dark mode.
-public struct Plot {
+package struct Plot {
     /// A line of a plot.
-    public struct Line {
+    package struct Line {
         let name: String
         let colour: Int
         let points: [(x: Double, y: Double)]
 
         /// - Parameter colour: the number of the colour, 1 ... 5.
-        public init(name: String, colour: Int, points: [(x: Double, y: Double)]) {
+        package init(name: String, colour: Int, points: [(x: Double, y: Double)]) {
             self.name = name
             self.colour = colour
             self.points = points
@@ -77,7 +77,7 @@ public struct Plot {
     }
 
     /// The plot as HTML, with its title and a legend.
-    public var html: String {
+    package var html: String {
         var legend = ""
         if lines.count > 1 {
             for line in lines {
@@ -93,7 +93,7 @@ public struct Plot {
     }
 
     /// The style sheet for pages with plots.
-    public static let style = """
+    package static let style = """
         :root{--card:#fff;--ink:#1d2126;--soft:#667078;--rule:#dfe3e6;--c1:#2563c4;--c2:#c2570c;--c3:#2e7d32;--c4:#8e3b9e;
         --c5:#a0203c}
         @media(prefers-color-scheme:dark){:root{--card:#1c2024;--ink:#e7eaec;--soft:#9aa4ac;--rule:#333a40;--c1:#6ea8fe;
@@ -122,7 +122,7 @@ public struct Plot {
 
 extension Plot {
     /// Creates a plot with whole numbers on its axes.
-    public init(title: String, xLabel: String, yLabel: String, lines: [Line], yEnd: Double = 0) {
+    package init(title: String, xLabel: String, yLabel: String, lines: [Line], yEnd: Double = 0) {
         self.init(title: title, xLabel: xLabel, yLabel: yLabel, lines: lines, windows: [], yEnd: yEnd)
     }
 }

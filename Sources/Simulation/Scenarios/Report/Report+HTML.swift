@@ -1,11 +1,11 @@
 import Primitives
-public import StarlingLab
+package import StarlingLab
 
 extension Report {
     /// The report as a self-contained web page: numbers, verdicts and plots.
     ///
     /// - Parameter command: the command that repeats the run.
-    public func html(command: String) -> String {
+    package func html(command: String) -> String {
         return """
             <!doctype html>
             <html lang="en"><head><meta charset="utf-8">

@@ -1,11 +1,11 @@
 import Faults
-public import StarlingLab
+package import StarlingLab
 
 extension Report {
     /// The summary for a terminal.
     ///
     /// - Parameter command: the command that repeats the run.
-    public func text(command: String) -> String {
+    package func text(command: String) -> String {
         var lines = ["", "\(scenario), seed \(seed): \(about)", ""]
         func line(_ name: String, _ value: String) {
             lines.append("  " + name + String(repeating: " ", count: max(1, 22 - name.count)) + value)

@@ -7,14 +7,14 @@ import PeerBook
 import Primitives
 import SansIO
 import Simulator
-public import StarlingLab
+package import StarlingLab
 import Storage
 
 extension ScenarioRun {
     /// The report on the run so far.
     ///
     /// - Parameter realSeconds: the duration in real time.
-    public func report(realSeconds: Double) -> Report {
+    package func report(realSeconds: Double) -> Report {
         let honest = simulation.nodes.filter { isHonest($0.index) }
         let running = honest.filter(\.isRunning)
         let window = scenario.limits.reachSeconds ?? Scenario.window

@@ -1,36 +1,36 @@
-public import Simulator
-public import StarlingLab
+package import Simulator
+package import StarlingLab
 
 /// Finds the number of hostile nodes at which a scenario's network no longer delivers enough messages to every honest
 /// node.
-public struct DeliveryBudget: Sendable {
+package struct DeliveryBudget: Sendable {
     /// The results for one number of hostile nodes, over some seeds.
-    public struct Attempt: Sendable {
+    package struct Attempt: Sendable {
         /// The number of hostile nodes.
-        public let attackers: Int
+        package let attackers: Int
         /// The share of timely deliveries to honest nodes, over all seeds.
-        public let delivered: Double
+        package let delivered: Double
         /// The share with the worst seed.
-        public let worst: Double
+        package let worst: Double
         /// The lowest share of any node with any seed. The attempt passes or fails by this value.
-        public let worstNode: Double
+        package let worstNode: Double
         /// The other invariant checks that failed, each with its number of failing seeds.
-        public let failed: [String: Int]
+        package let failed: [String: Int]
     }
 
     /// The name of the scenario.
-    public let scenario: String
+    package let scenario: String
     /// The number of honest nodes.
-    public let honest: Int
+    package let honest: Int
     /// The number of seeds per attempt.
-    public let seeds: Int
+    package let seeds: Int
     /// The attempts, by ascending number of hostile nodes.
-    public let attempts: [Attempt]
+    package let attempts: [Attempt]
     /// The highest number of hostile nodes at which every honest node still gets its `deliveryShare`; nil if there is
     /// none within the bounds.
-    public let holds: Int?
+    package let holds: Int?
     /// The lowest number of hostile nodes at which some honest node doesn't; nil if there is none within the bounds.
-    public let fails: Int?
+    package let fails: Int?
 
     /// Searches by bisection, to a precision of a tenth of the honest nodes. The honest nodes, their resources and
     /// their load stay the same.
@@ -39,7 +39,7 @@ public struct DeliveryBudget: Sendable {
     ///   - mostRatio: the upper bound, in hostile nodes per honest one.
     ///   - jobs: the number of concurrent runs.
     ///   - progress: called with the current number of hostile nodes, and the progress of its runs.
-    public static func search(
+    package static func search(
         _ scenario: Scenario, seeds: [UInt64], mostRatio: Double, crypto: Simulation.Crypto, jobs: Int,
         progress: @escaping (Int, SeedRuns.Progress) -> Void = { _, _ in }
     ) throws(ScenarioError) -> DeliveryBudget {

@@ -1,12 +1,12 @@
-public import Simulator
-public import StarlingLab
+package import Simulator
+package import StarlingLab
 
 /// Finds the first difference between two runs that should be identical.
-public enum Divergence {
+package enum Divergence {
     /// Runs a scenario twice with one seed, and returns the first event that differs; nil if the runs are identical.
     ///
     /// - Complexity: two runs, and two more if they differ.
-    public static func ofTwoRuns(
+    package static func ofTwoRuns(
         _ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto
     ) throws(ScenarioError) -> (left: Trace.Record?, right: Trace.Record?)? {
         var events: UInt64 = 0
@@ -37,7 +37,7 @@ public enum Divergence {
     }
 
     /// Repeats a run, and returns its events with these numbers.
-    public static func record(
+    package static func record(
         _ events: Range<UInt64>, _ scenario: Scenario, _ seed: UInt64, _ crypto: Simulation.Crypto
     ) throws(ScenarioError) -> [Trace.Record] {
         let run = try ScenarioRun(scenario, seed: seed, crypto: crypto)
@@ -47,7 +47,7 @@ public enum Divergence {
     }
 
     /// The range of events that contains the first difference between two reports; nil if their traces are equal.
-    public static func between(_ left: Report, _ right: Report) -> Range<UInt64>? {
+    package static func between(_ left: Report, _ right: Report) -> Range<UInt64>? {
         guard left.traceHash != right.traceHash else { return nil }
         let last = min(left.checkpoints.last?.count ?? 0, right.checkpoints.last?.count ?? 0) + 1
         let place = zip(left.checkpoints, right.checkpoints).first { $0 != $1 }

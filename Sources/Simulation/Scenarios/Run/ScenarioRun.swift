@@ -5,18 +5,18 @@ import Execution
 import Faults
 import NodeCore
 import SansIO
-public import Simulator
-public import StarlingLab
+package import Simulator
+package import StarlingLab
 import Storage
 
 /// One run of a scenario with one seed.
-public final class ScenarioRun {
+package final class ScenarioRun {
     /// The scenario.
-    public let scenario: Scenario
+    package let scenario: Scenario
     /// The seed of the run.
-    public let seed: UInt64
+    package let seed: UInt64
     /// The simulation, with all nodes.
-    public let simulation: Simulation
+    package let simulation: Simulation
 
     let start: Instant
     let network: ScenarioNetwork
@@ -55,7 +55,7 @@ public final class ScenarioRun {
     }
 
     /// - Throws: if the scenario is impossible, for instance with more signers than nodes.
-    public init(_ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto) throws(ScenarioError) {
+    package init(_ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto) throws(ScenarioError) {
         guard scenario.signers <= scenario.nodes else {
             throw ScenarioError(
                 "\(scenario.name) needs \(scenario.signers) validators but has only \(scenario.nodes) nodes")
@@ -99,17 +99,17 @@ public final class ScenarioRun {
     }
 
     /// The virtual time since the start, in seconds.
-    public var elapsed: Double { (simulation.now - start).inSeconds }
+    package var elapsed: Double { (simulation.now - start).inSeconds }
 
     /// The highest block of an honest node at the last full second.
-    public var height: UInt64 { samples.last?.highest ?? 0 }
+    package var height: UInt64 { samples.last?.highest ?? 0 }
     /// The number of capability messages that nodes have received until the last full second.
-    public var messageCount: UInt64 { tally.messages }
+    package var messageCount: UInt64 { tally.messages }
 
     /// Runs the scenario to its end.
     ///
     /// - Parameter progress: called after every virtual second.
-    public func run(progress: (ScenarioRun) -> Void = { _ in }) throws(ScenarioError) {
+    package func run(progress: (ScenarioRun) -> Void = { _ in }) throws(ScenarioError) {
         let result = SharedHashes.current.withValue(scenario.steps.isEmpty ? nil : SharedHashes()) {
             Result { () throws(ScenarioError) in try runToEnd(progress) }
         }

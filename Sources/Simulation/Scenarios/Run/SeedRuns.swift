@@ -1,20 +1,20 @@
 import Dispatch
 import Foundation
-public import Simulator
-public import StarlingLab
+package import Simulator
+package import StarlingLab
 
 /// Runs a scenario with many seeds, several at a time. The runs share nothing, so each gives the same result as alone.
-public enum SeedRuns {
+package enum SeedRuns {
     /// The progress of all runs together.
-    public struct Progress: Sendable {
+    package struct Progress: Sendable {
         /// The number of finished runs.
-        public var finished = 0
+        package var finished = 0
         /// The number of all runs.
-        public var count: Int
+        package var count: Int
         /// The virtual time simulated so far, in seconds.
-        public var seconds = 0.0
+        package var seconds = 0.0
         /// The virtual time to simulate, in seconds.
-        public var allSeconds: Double
+        package var allSeconds: Double
     }
 
     private struct State {
@@ -32,7 +32,7 @@ public enum SeedRuns {
     ///   - progress: called after every virtual second of any run, by one thread at a time.
     ///   - finished: called in the order of the seeds, by one thread at a time.
     /// - Throws: the first error that prevented a run.
-    public static func each(
+    package static func each(
         _ seeds: [UInt64], of scenario: Scenario, crypto: Simulation.Crypto, jobs: Int,
         progress: @escaping (Progress) -> Void = { _ in }, finished: @escaping (Report) -> Void
     ) throws(ScenarioError) {

@@ -1,9 +1,9 @@
-public import Consensus
+package import Consensus
 import DevP2P
 import Dispatch
 import KeyValue
 import SansIO
-public import StarlingLab
+package import StarlingLab
 import Storage
 import Synchronization
 package import Trials
@@ -12,30 +12,30 @@ package import Trials
 ///
 /// Each case checks safety and liveness: no two honest validators finalize different blocks, and the chain grows once
 /// message loss ends.
-public struct TwinsCampaign: Sendable {
+package struct TwinsCampaign: Sendable {
     /// A case that violates an invariant.
-    public struct Failure: Hashable, Sendable, CustomStringConvertible {
+    package struct Failure: Hashable, Sendable, CustomStringConvertible {
         /// The violated invariant.
-        public enum Kind: String, Hashable, Sendable {
+        package enum Kind: String, Hashable, Sendable {
             case safety = "conflicting finalized blocks"
             case liveness = "the chain stalls after message loss ends"
         }
 
         /// The number of the case, counted from 1.
-        public let number: Int
+        package let number: Int
         /// The violated invariant.
-        public let kind: Kind
+        package let kind: Kind
         /// The twins and message losses that caused the violation.
-        public let twins: TwinsCase
+        package let twins: TwinsCase
 
         /// A one-sentence description.
-        public var description: String { "case \(number): \(kind.rawValue); \(twins)" }
+        package var description: String { "case \(number): \(kind.rawValue); \(twins)" }
     }
 
     /// The number of validators.
-    public let validators: Int
+    package let validators: Int
     /// The cases that run before random ones: all with at most one loss, and the most promising ones with two.
-    public let systematic: [TwinsCase]
+    package let systematic: [TwinsCase]
     private let cases: TwinsCases
     private let message: any RoundMessage.Type
     package let committee: Committee
@@ -48,7 +48,7 @@ public struct TwinsCampaign: Sendable {
     private static let batch = 64
 
     /// - Throws: if the consensus's messages don't conform to `RoundMessage`.
-    public init(_ consensus: any ConsensusPlugin.Type, validators: Int) throws(ScenarioError) {
+    package init(_ consensus: any ConsensusPlugin.Type, validators: Int) throws(ScenarioError) {
         guard let message = Self.message(of: consensus) as? any RoundMessage.Type else {
             throw ScenarioError(
                 "\(consensus.title) can't be tested with twins: its validators don't agree in rounds (RoundMessage)")
@@ -69,7 +69,7 @@ public struct TwinsCampaign: Sendable {
     ///   - seed: the seed of the random cases.
     ///   - progress: called periodically with the number of completed cases.
     /// - Returns: the first failure; nil if all cases pass.
-    public func run(
+    package func run(
         _ count: Int, seed: UInt64 = 1, progress: (Int) -> Void = { _ in }
     ) throws(ScenarioError) -> Failure? {
         var random = NodeRandom(seed: seed)

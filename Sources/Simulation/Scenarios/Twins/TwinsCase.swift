@@ -5,11 +5,11 @@ import SansIO
 /// Twins are two instances with one key. Together they act as a Byzantine validator: it makes two proposals, votes for
 /// both, and forgets its locks. No attack therefore needs code of its own (Bano and others, *Twins: BFT Systems Made
 /// Robust*, 2020).
-public struct TwinsCase: Hashable, Sendable {
+package struct TwinsCase: Hashable, Sendable {
     /// The loss of the messages of one step in one round.
-    public struct Loss: Hashable, Sendable {
+    package struct Loss: Hashable, Sendable {
         /// How `instances` determines which messages are lost.
-        public enum Kind: Hashable, Sendable {
+        package enum Kind: Hashable, Sendable {
             /// Only `instances` receive the messages.
             case heardOnlyBy
             /// The messages don't pass between `instances` and the others, in either direction.
@@ -17,13 +17,13 @@ public struct TwinsCase: Hashable, Sendable {
         }
 
         /// The round.
-        public let round: UInt64
+        package let round: UInt64
         /// The id of the messages.
-        public let step: UInt8
+        package let step: UInt8
         /// How `instances` determines which messages are lost.
-        public let kind: Kind
+        package let kind: Kind
         /// A bit set of instance indices.
-        public let instances: UInt32
+        package let instances: UInt32
 
         func loses(from sender: Int, to receiver: Int) -> Bool {
             let (from, to) = (instances >> UInt32(sender) & 1, instances >> UInt32(receiver) & 1)
@@ -33,14 +33,14 @@ public struct TwinsCase: Hashable, Sendable {
 
     /// The validators that have twins, as indices in address order. The twins' instance indices follow those of all
     /// validators.
-    public let doubled: [Int]
+    package let doubled: [Int]
     /// The lost messages.
-    public let losses: [Loss]
+    package let losses: [Loss]
 }
 
 extension TwinsCase: CustomStringConvertible {
     /// A readable description of the twins and the losses.
-    public var description: String {
+    package var description: String {
         func list(_ loss: Loss) -> String {
             (0..<32).filter { loss.instances >> UInt32($0) & 1 == 1 }.map(String.init).joined(separator: ",")
         }

@@ -1,15 +1,15 @@
-public import DevP2P
+package import DevP2P
 import Gossip
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 
 /// Delays blocks by being the first to push each compact block, in a form that can't be reconstructed.
 ///
 /// The header is genuine, but all transactions have the same short id, so the receiver's pool is of no use. When peers
 /// request the transactions, it sends the genuine ones after `delay`, which keeps them waiting without a timeout.
-public struct AmbiguousForms: Behaviour {
+package struct AmbiguousForms: Behaviour {
     /// It checks for due responses every 50 ms.
-    public var period: Duration? { .milliseconds(50) }
+    package var period: Duration? { .milliseconds(50) }
 
     /// The delay of each response. It is well below the timeout, `BlockGossipLimits.transactionsTimeout`.
     private static let delay = Duration.milliseconds(550)
@@ -24,9 +24,9 @@ public struct AmbiguousForms: Behaviour {
 
     private var held: [Held] = []
 
-    public init() {}
+    package init() {}
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         switch outgoing.blocksID {
         case .compactBlock: return [ambiguous(outgoing)]
         case .blockTransactions where held.count < Self.maxHeld:
@@ -37,7 +37,7 @@ public struct AmbiguousForms: Behaviour {
         }
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         let due = held.filter { $0.due <= now }

@@ -1,20 +1,20 @@
 import Discovery
 import EthCrypto
 import NodeCore
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 
 /// Floods other nodes with discovery packets: random bytes, and well-formed packets signed by new keys.
-public struct DiscoverySpam: Behaviour {
+package struct DiscoverySpam: Behaviour {
     /// The interval between datagrams.
-    public let period: Duration?
+    package let period: Duration?
 
     /// - Parameter perSecond: the number of datagrams per second.
-    public init(perSecond: Int = 50) {
+    package init(perSecond: Int = 50) {
         period = .nanoseconds(1_000_000_000 / Int64(max(1, perSecond)))
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         guard !others.isEmpty else { return [] }

@@ -1,11 +1,11 @@
-public import DevP2P
+package import DevP2P
 import Discovery
 import EthCrypto
 import EthWire
 import NodeCore
-public import NodeRecord
-public import Primitives
-public import SansIO
+package import NodeRecord
+package import Primitives
+package import SansIO
 
 /// An eclipse attacker: surrounds victims with hostile nodes, and withholds the chain from them (Marcus, Heilman and
 /// Goldberg 2018, eprint 2018/236; Henningsen et al. 2019; Wang et al. 2026, arXiv 2601.16560).
@@ -14,9 +14,9 @@ public import SansIO
 /// constantly to occupy their inbound slots, so a restarted victim meets it first. Once connected, it joins the gossip
 /// meshes and relays nothing. It claims to have only the genesis block, so nobody requests blocks from it, and it
 /// commits no offence.
-public struct Eclipse: Behaviour {
+package struct Eclipse: Behaviour {
     /// It pings and dials every second.
-    public var period: Duration? { .seconds(1) }
+    package var period: Duration? { .seconds(1) }
 
     /// The number of victims pinged per second, and of victims dialed.
     private static let attemptsPerSecond = 4
@@ -28,13 +28,13 @@ public struct Eclipse: Behaviour {
     /// - Parameters:
     ///   - fellows: the attacker's nodes, which it names when asked for nodes.
     ///   - victims: the nodes to surround.
-    public init(fellows: [NodeContact], victims: [NodeContact], random: NodeRandom) {
+    package init(fellows: [NodeContact], victims: [NodeContact], random: NodeRandom) {
         self.fellows = fellows
         self.victims = victims
         self.random = random
     }
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         if case .status(var status)? = outgoing.eth {
             let genesis = status.genesisHash
             status.head =
@@ -47,7 +47,7 @@ public struct Eclipse: Behaviour {
         return outgoing.isContent || outgoing.isAnnouncement ? [] : [outgoing.message]
     }
 
-    public mutating func outgoing(datagram: [UInt8], by node: SimulatedNode) -> [UInt8] {
+    package mutating func outgoing(datagram: [UInt8], by node: SimulatedNode) -> [UInt8] {
         guard case .neighbors(let answer)? = node.packet(in: datagram) else { return datagram }
         let named = fellows.shuffled(using: &random).prefix(PacketV4.Neighbors.maxNodes).map { fellow in
             PacketV4.Node(
@@ -58,7 +58,7 @@ public struct Eclipse: Behaviour {
         return node.datagram(packet, by: node.configuration.key)
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         let connected = Set(node.core.peerStatuses.map(\.peer.id))

@@ -1,10 +1,10 @@
 import Chain
-public import DevP2P
-public import EthNode
+package import DevP2P
+package import EthNode
 import EthWire
 import Gossip
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 import Topics
 
 /// Tries to trick honest nodes into penalizing each other.
@@ -21,9 +21,9 @@ import Topics
 /// forward.
 ///
 /// Each lie goes to only a few peers, so that it keeps most of its sessions for the next one.
-public struct Framer: Behaviour {
+package struct Framer: Behaviour {
     /// It acts every 25 ms.
-    public var period: Duration? { .milliseconds(25) }
+    package var period: Duration? { .milliseconds(25) }
 
     /// The number of peers that get a forged compact block.
     private static let forgedRecipientCount = 3
@@ -44,14 +44,14 @@ public struct Framer: Behaviour {
     private var forgery: Forgery
     private var random: NodeRandom
 
-    public init(chain: EthConfiguration, random: NodeRandom) {
+    package init(chain: EthConfiguration, random: NodeRandom) {
         self.random = random
         forgery = Forgery(chain.genesis.config, random: self.random.fork())
     }
 
     // MARK: Blocks
 
-    public mutating func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [AdversaryAction] {
+    package mutating func incoming(_ incoming: IncomingMessage, at node: SimulatedNode) -> [AdversaryAction] {
         switch incoming.blocksID {
         case .compactBlock:
             guard case .compactBlock(let compact)? = incoming.blocks else { return [] }
@@ -110,7 +110,7 @@ public struct Framer: Behaviour {
     }
 
     /// Sends the genuine compact block, once the node has imported the block and so knows its transactions.
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         guard let last = attackedBlocks.last, !last.hasSentGenuine, let block = node.block(behindHead: 0),
@@ -129,7 +129,7 @@ public struct Framer: Behaviour {
 
     // MARK: Outgoing messages
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         if case .manifest(let manifest)? = outgoing.pieces {
             return forgery.transfers(imitating: manifest).map { outgoing.replaced(by: $0) } + [outgoing.message]
         }

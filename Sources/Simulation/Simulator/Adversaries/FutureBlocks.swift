@@ -1,18 +1,18 @@
 import Chain
 import DevP2P
-public import EthNode
+package import EthNode
 import EthWire
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 import Trie
 
 /// Sends large blocks with forged seals and timestamps in the future: soon, in an hour, or never.
 ///
 /// A node that queued such blocks until they are due would fill its memory, and have no capacity left for honest blocks
 /// from a proposer whose clock is ahead.
-public struct FutureBlocks: Behaviour {
+package struct FutureBlocks: Behaviour {
     /// It sends every second.
-    public var period: Duration? { .seconds(1) }
+    package var period: Duration? { .seconds(1) }
 
     private static let victims = 6
     private static let never: UInt64 = 1 << 62
@@ -23,14 +23,14 @@ public struct FutureBlocks: Behaviour {
     private let root: Hash32
 
     /// - Parameter bodyBytes: the size of each block.
-    public init(chain: EthConfiguration, bodyBytes: Int = 20_000, random: NodeRandom) {
+    package init(chain: EthConfiguration, bodyBytes: Int = 20_000, random: NodeRandom) {
         self.random = random
         forgery = Forgery(chain.genesis.config, random: self.random.fork())
         body = BlockBody(transactions: [forgery.transaction(0, dataBytes: bodyBytes)])
         root = OrderedTrie.root(of: body.transactions.map(\.encoded))
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         guard let head = node.block(behindHead: 0) else { return [] }

@@ -1,18 +1,18 @@
-public import DevP2P
+package import DevP2P
 import NodeCore
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 import Topics
 
 /// Sends messages of random bytes under every id, and occasionally bytes that are no valid frame. It follows each
 /// manifest with well-formed messages whose indices, bitmaps and lengths don't fit the transfer.
-public struct Garbage: Behaviour {
+package struct Garbage: Behaviour {
     /// It sends every second.
-    public var period: Duration? { .seconds(1) }
+    package var period: Duration? { .seconds(1) }
 
-    public init() {}
+    package init() {}
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         guard case .manifest(let manifest)? = outgoing.pieces else { return [outgoing.message] }
         let all = PieceSet(first: PieceSet.capacity)
         // The empty piece comes last, because it ends the session.
@@ -24,7 +24,7 @@ public struct Garbage: Behaviour {
         return [outgoing.message] + nonsense.map { outgoing.replaced(by: $0) }
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         let capabilities = node.core.localHello.capabilities

@@ -1,8 +1,8 @@
-public import DevP2P
+package import DevP2P
 import EthWire
 import Gossip
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 import Sync
 import Topics
 
@@ -17,9 +17,9 @@ import Topics
 /// so that they are asked again. The other half wait until just before the timeout becomes an offence, which blocks the
 /// victim for longest. Both times come from the node's default limits. The attackers also claim the longest chain, so
 /// that the victim tries to download from them first.
-public struct Gethlighting: Behaviour {
+package struct Gethlighting: Behaviour {
     /// It checks for due responses every 100 ms.
-    public var period: Duration? { .milliseconds(100) }
+    package var period: Duration? { .milliseconds(100) }
 
     /// How far ahead of its true head it claims to be: close enough to be believed, too far for the victim to wait for
     /// gossip.
@@ -38,13 +38,13 @@ public struct Gethlighting: Behaviour {
     private var random: NodeRandom
 
     /// - Parameter isPrompt: whether it responds before the victim asks others as well; random if nil.
-    public init(isPrompt: Bool? = nil, random: NodeRandom) {
+    package init(isPrompt: Bool? = nil, random: NodeRandom) {
         var random = random
         self.isPrompt = isPrompt ?? Bool.random(using: &random)
         self.random = random
     }
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         if let wait = patience(outgoing) {
             return (outgoing.announcement.map { [$0] } ?? []) + hold(useless(outgoing), outgoing, for: wait)
         }
@@ -62,7 +62,7 @@ public struct Gethlighting: Behaviour {
         }
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         let due = held.filter { $0.due <= now }

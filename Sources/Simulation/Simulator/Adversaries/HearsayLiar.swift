@@ -1,18 +1,18 @@
-public import DevP2P
+package import DevP2P
 import Discovery
 import EthCrypto
 import Gossip
 import NodeCore
-public import NodeRecord
-public import Primitives
-public import SansIO
+package import NodeRecord
+package import Primitives
+package import SansIO
 import Topics
 
 /// Spreads false addresses of honest nodes, in the peer exchange of Prune messages and in discovery responses. It
 /// relays everything else, so that peers trust it.
-public struct HearsayLiar: Behaviour {
+package struct HearsayLiar: Behaviour {
     /// It sends false prunes every second.
-    public var period: Duration? { .seconds(1) }
+    package var period: Duration? { .seconds(1) }
 
     /// The number of peers that get a false prune per second. With more it would be in no mesh, deliver nothing, and
     /// not be trusted.
@@ -25,12 +25,12 @@ public struct HearsayLiar: Behaviour {
     private var random: NodeRandom
 
     /// - Parameter victims: the nodes whose addresses it falsifies.
-    public init(victims: [NodeContact], random: NodeRandom) {
+    package init(victims: [NodeContact], random: NodeRandom) {
         self.victims = victims
         self.random = random
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         node.peers(sharing: "blocks").shuffled(using: &self.random).prefix(Self.prunesPerSecond).map { peer in
@@ -39,13 +39,13 @@ public struct HearsayLiar: Behaviour {
         }
     }
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         guard case .prune(var prune) = outgoing.blocks else { return [outgoing.message] }
         prune.contacts = falsehoods(node)
         return [outgoing.replaced(by: BlocksMessage.prune(prune))]
     }
 
-    public mutating func outgoing(datagram: [UInt8], by node: SimulatedNode) -> [UInt8] {
+    package mutating func outgoing(datagram: [UInt8], by node: SimulatedNode) -> [UInt8] {
         guard case .neighbors(let answer)? = node.packet(in: datagram) else { return datagram }
         let named = victims.shuffled(using: &random).prefix(PacketV4.Neighbors.maxNodes).map { victim in
             let place = falsePlace(node)

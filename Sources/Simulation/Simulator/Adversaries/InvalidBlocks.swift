@@ -1,23 +1,23 @@
-public import DevP2P
+package import DevP2P
 import EthNode
 import Primitives
-public import SansIO
+package import SansIO
 import Storage
 import Topics
 
 /// Relays several copies of each block, each with another state root, so that the seal doesn't match. It follows
 /// each manifest with forged pieces, before the true ones can arrive.
-public struct InvalidBlocks: Behaviour {
+package struct InvalidBlocks: Behaviour {
     /// The number of false blocks for each true one.
     private let copies: Int
     private var random: NodeRandom
 
-    public init(copies: Int = 4, random: NodeRandom) {
+    package init(copies: Int = 4, random: NodeRandom) {
         self.copies = copies
         self.random = random
     }
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         let message = outgoing.message
         if let pieces = outgoing.pieces {
             guard case .manifest(let manifest) = pieces else { return outgoing.isContent ? [] : [message] }

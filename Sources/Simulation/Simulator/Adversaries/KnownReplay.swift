@@ -1,19 +1,19 @@
 import Chain
-public import DevP2P
-public import EthNode
+package import DevP2P
+package import EthNode
 import EthWire
 import Gossip
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 import Topics
 
 /// Replays blocks that every node already has, with genuine headers and forged bodies.
 ///
 /// It sends them as NewBlock, as compact blocks, and in responses. A node that skipped validation for a known header
 /// would relay the forged body, and be penalized by its peers. With each manifest, it also replays earlier ones.
-public struct KnownReplay: Behaviour {
+package struct KnownReplay: Behaviour {
     /// It sends every 250 ms.
-    public var period: Duration? { .milliseconds(250) }
+    package var period: Duration? { .milliseconds(250) }
 
     /// The maximum depth of a replayed block below the head.
     private static let depth: UInt64 = 30
@@ -25,12 +25,12 @@ public struct KnownReplay: Behaviour {
     private var forgery: Forgery
     private var random: NodeRandom
 
-    public init(chain: EthConfiguration, random: NodeRandom) {
+    package init(chain: EthConfiguration, random: NodeRandom) {
         self.random = random
         forgery = Forgery(chain.genesis.config, random: self.random.fork())
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         let back = UInt64.random(in: 0...Self.depth, using: &self.random)
@@ -49,7 +49,7 @@ public struct KnownReplay: Behaviour {
             }
     }
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         if case .manifest(let manifest)? = outgoing.pieces {
             if !manifests.contains(manifest) { manifests.append(manifest) }
             if manifests.count > Self.maxManifests { manifests.remove(at: Self.maxManifests / 2) }

@@ -1,18 +1,18 @@
 import Chain
 import DevP2P
-public import EthCrypto
+package import EthCrypto
 import EthWire
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 
 /// Fills its peers' pools with transactions that are affordable one by one, but not together ("latent overdraft", arXiv
 /// 2312.02642).
 ///
 /// Each spends its sender's whole balance. Once one is mined, the sender's others become invalid without having cost
 /// anything.
-public struct OverdraftFlood: Behaviour {
+package struct OverdraftFlood: Behaviour {
     /// It sends every 500 ms.
-    public var period: Duration? { .milliseconds(500) }
+    package var period: Duration? { .milliseconds(500) }
 
     /// The number of transactions sent to each peer at a time.
     private static let perBatch = 64
@@ -25,7 +25,7 @@ public struct OverdraftFlood: Behaviour {
     /// - Parameters:
     ///   - accounts: accounts that each hold `balance`.
     ///   - each: the number of transactions of each account.
-    public init(accounts: [PrivateKey], balance: UInt256, each: Int, chainID: UInt64) {
+    package init(accounts: [PrivateKey], balance: UInt256, each: Int, chainID: UInt64) {
         let all = balance &- Self.price &* 21_000
         transactions = (0..<max(1, each)).flatMap { nonce in
             accounts.indices.map { index in
@@ -45,7 +45,7 @@ public struct OverdraftFlood: Behaviour {
         ).signed(by: key)
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         guard !transactions.isEmpty else { return [] }

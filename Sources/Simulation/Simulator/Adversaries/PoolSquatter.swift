@@ -1,18 +1,18 @@
 import Chain
 import DevP2P
-public import EthCrypto
+package import EthCrypto
 import EthWire
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 
 /// Fills its peers' pools with transactions that are never mined, and so cost nothing (DETER, Li et al., CCS 2021).
 ///
 /// It has a few rich accounts. The first transaction of each is priced too low for any block. The following ones, as
 /// many as a pool accepts from one sender, outbid all honest transactions. It resends them all in a loop, in case some
 /// were evicted.
-public struct PoolSquatter: Behaviour {
+package struct PoolSquatter: Behaviour {
     /// It sends every 500 ms.
-    public var period: Duration? { .milliseconds(500) }
+    package var period: Duration? { .milliseconds(500) }
 
     /// The number of transactions sent to each peer at a time.
     private static let perBatch = 64
@@ -20,7 +20,7 @@ public struct PoolSquatter: Behaviour {
     /// Ten times what honest senders pay.
     private static let highestPrice = UInt256(10_000_000_000_000)
     /// The minimum balance of each account, in wei.
-    public static let balance = UInt256(1_000_000_000_000_000_000) &* 1_000_000
+    package static let balance = UInt256(1_000_000_000_000_000_000) &* 1_000_000
 
     private let transactions: [Transaction]
     private var next = 0
@@ -28,7 +28,7 @@ public struct PoolSquatter: Behaviour {
     /// - Parameters:
     ///   - accounts: accounts with at least `balance`.
     ///   - each: the number of transactions of each account.
-    public init(accounts: [PrivateKey], each: Int, chainID: UInt64) {
+    package init(accounts: [PrivateKey], each: Int, chainID: UInt64) {
         transactions = accounts.flatMap { key in
             (0..<max(1, each)).map { nonce in
                 let price = nonce == 0 ? Self.lowestPrice : Self.highestPrice
@@ -40,7 +40,7 @@ public struct PoolSquatter: Behaviour {
         }
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         guard !transactions.isEmpty else { return [] }

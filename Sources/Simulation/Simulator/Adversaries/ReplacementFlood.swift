@@ -1,17 +1,17 @@
 import Chain
 import DevP2P
-public import EthCrypto
+package import EthCrypto
 import EthWire
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 
 /// Evicts honest transactions from its peers' pools, and then invalidates its own (arXiv 2312.02642).
 ///
 /// Each account sends a sequence of high-priced transactions. It then replaces the first with one that spends the whole
 /// balance, which makes the rest unaffordable.
-public struct ReplacementFlood: Behaviour {
+package struct ReplacementFlood: Behaviour {
     /// It sends every 500 ms.
-    public var period: Duration? { .milliseconds(500) }
+    package var period: Duration? { .milliseconds(500) }
 
     private let accounts: [PrivateKey]
     private let balance: UInt256
@@ -22,14 +22,14 @@ public struct ReplacementFlood: Behaviour {
     /// - Parameters:
     ///   - accounts: accounts that each hold `balance`.
     ///   - each: the number of transactions of each account.
-    public init(accounts: [PrivateKey], balance: UInt256, each: Int, chainID: UInt64) {
+    package init(accounts: [PrivateKey], balance: UInt256, each: Int, chainID: UInt64) {
         self.accounts = accounts
         self.balance = balance
         self.each = max(1, each)
         self.chainID = chainID
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         guard !accounts.isEmpty else { return [] }

@@ -1,15 +1,15 @@
-public import DevP2P
+package import DevP2P
 import EthWire
 import PeerBook
 import Primitives
-public import SansIO
+package import SansIO
 
 /// Alternates between perfect behaviour, which earns it protected slots and good positions in the meshes, and relaying
 /// nothing. All the attacker's nodes switch at the same moments.
 ///
 /// During an attack it announces content that it never delivers. It knows the reputation rules
 /// (docs/reference/reputation.md), and behaves well towards any peer that would ignore it after one more offence.
-public struct ScoreGaming: Behaviour {
+package struct ScoreGaming: Behaviour {
     private let calm: Duration
     private let attack: Duration
     private let start: Instant
@@ -32,13 +32,13 @@ public struct ScoreGaming: Behaviour {
     private static let maxDebts = 1_024
 
     /// - Parameter start: the start of the first calm phase. Attack and calm phases alternate from then on.
-    public init(calm: Duration = .seconds(40), attack: Duration = .seconds(20), start: Instant) {
+    package init(calm: Duration = .seconds(40), attack: Duration = .seconds(20), start: Instant) {
         self.calm = calm
         self.attack = attack
         self.start = start
     }
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         guard isAttacking(outgoing.now) else { return [outgoing.message] }
         switch outgoing.ethID {
         // Announcing instead of pushing is no offence. Whether to respond is decided when the request arrives.

@@ -1,11 +1,11 @@
-public import DevP2P
+package import DevP2P
 import EthWire
 
 /// Performs the handshakes and then sends nothing: it only occupies a slot.
-public struct Silent: Behaviour {
-    public init() {}
+package struct Silent: Behaviour {
+    package init() {}
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         outgoing.ethID == .status ? [outgoing.message] : []
     }
 }

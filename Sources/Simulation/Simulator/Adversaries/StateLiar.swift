@@ -1,15 +1,15 @@
-public import DevP2P
+package import DevP2P
 import RLP
-public import SansIO
+package import SansIO
 
 /// Corrupts every `snap` response that it sends: it changes a byte of a field, truncates the message, or drops it.
-public struct StateLiar: Behaviour {
+package struct StateLiar: Behaviour {
     private var random: NodeRandom
 
     /// - Parameter random: the randomness of this node.
-    public init(random: NodeRandom) { self.random = random }
+    package init(random: NodeRandom) { self.random = random }
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         // The ids of responses are odd.
         guard outgoing.capability.name == "snap", outgoing.message.id % 2 == 1, var payload = outgoing.message.rlp
         else {

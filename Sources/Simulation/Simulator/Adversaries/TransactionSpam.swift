@@ -1,9 +1,9 @@
 import Chain
 import DevP2P
-public import EthCrypto
+package import EthCrypto
 import EthWire
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 
 /// Floods its peers with correctly signed transactions that can hardly ever be included (DETER, Li et al., CCS 2021;
 /// MPFuzz, arXiv 2312.02642). None of them costs the attacker anything:
@@ -12,9 +12,9 @@ public import SansIO
 /// - at a very high price, but with a nonce far too high,
 /// - with the next nonce, but so cheap that no block includes them; honest nodes relay these,
 /// - replacements of the same nonce again and again, each slightly more expensive; honest nodes relay these as well.
-public struct TransactionSpam: Behaviour {
+package struct TransactionSpam: Behaviour {
     /// It sends every 500 ms.
-    public var period: Duration? { .milliseconds(500) }
+    package var period: Duration? { .milliseconds(500) }
 
     private let perBatch: Int
     /// Accounts with a small balance.
@@ -32,20 +32,20 @@ public struct TransactionSpam: Behaviour {
     /// Below the base fee, unless the network has been idle for long.
     private static let replacementLimit = UInt256(100_000)
     /// The minimum balance of each account, in wei.
-    public static let balance = UInt256(1_000_000_000_000_000_000)
+    package static let balance = UInt256(1_000_000_000_000_000_000)
     /// The number of queued transactions that a pool keeps of one sender (go-ethereum's `AccountQueue`).
     private static let gappedPerAccount: UInt64 = 64
 
     /// - Parameters:
     ///   - perSecond: the number of transactions per second, to each peer.
     ///   - accounts: accounts with at least `balance`.
-    public init(perSecond: Int = 20, accounts: [PrivateKey], chainID: UInt64) {
+    package init(perSecond: Int = 20, accounts: [PrivateKey], chainID: UInt64) {
         perBatch = max(1, perSecond / 2)
         self.accounts = accounts
         self.chainID = chainID
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         guard !accounts.isEmpty else { return [] }

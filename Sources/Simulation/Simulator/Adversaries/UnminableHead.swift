@@ -1,10 +1,10 @@
 import Chain
-public import DevP2P
-public import EthNode
+package import DevP2P
+package import EthNode
 import EthWire
 import Gossip
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 import Storage
 
 /// Sends blocks with forged seals, and tries to make its victims wait for a block that doesn't exist.
@@ -12,9 +12,9 @@ import Storage
 /// It sends a child of each new head immediately, siblings of the head, and children of old blocks, which are expensive
 /// to check. It also claims to be far ahead. It appends a forged header to its header responses, and never delivers the
 /// body: a node that has accepted the genuine headers could wait for that body, and seal nothing meanwhile.
-public struct UnminableHead: Behaviour {
+package struct UnminableHead: Behaviour {
     /// It acts every 100 ms.
-    public var period: Duration? { .milliseconds(100) }
+    package var period: Duration? { .milliseconds(100) }
 
     /// The number of peers that get a sibling block, or one on an old parent, at each call.
     private static let victims = 8
@@ -28,12 +28,12 @@ public struct UnminableHead: Behaviour {
     /// The forged header on top of its head.
     private var next: Header?
 
-    public init(chain: EthConfiguration, random: NodeRandom) {
+    package init(chain: EthConfiguration, random: NodeRandom) {
         self.random = random
         forgery = Forgery(chain.genesis.config, random: self.random.fork())
     }
 
-    public mutating func deeds(
+    package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
         guard let block = node.block(behindHead: 0) else { return [] }
@@ -59,7 +59,7 @@ public struct UnminableHead: Behaviour {
         return deeds
     }
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         switch outgoing.eth {
         case .status(var status)?:
             guard case .range(let range) = status.head else { return [outgoing.message] }

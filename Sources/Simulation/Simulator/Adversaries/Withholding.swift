@@ -1,15 +1,15 @@
-public import DevP2P
+package import DevP2P
 import Topics
 
 /// Announces blocks and transactions, and never delivers any. It claims all pieces of each manifest at once, so
 /// that its peers request them from it first.
-public struct Withholding: Behaviour {
+package struct Withholding: Behaviour {
     /// Every announcement is smaller than this, and everything with a block header is larger.
     private static let largestAnnouncement = 400
 
-    public init() {}
+    package init() {}
 
-    public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
+    package mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         if let pieces = outgoing.pieces {
             guard case .manifest(let manifest) = pieces else { return outgoing.isContent ? [] : [outgoing.message] }
             let claim = PiecesMessage.have(manifest.id, PieceSet(first: manifest.layout.count))

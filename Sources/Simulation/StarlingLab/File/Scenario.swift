@@ -1,30 +1,30 @@
 package import Chain
-public import Consensus
-public import Discovery
+package import Consensus
+package import Discovery
 package import EthCrypto
-public import Faults
-public import Links
+package import Faults
+package import Links
 import Primitives
 package import Reach
 
 /// A test network with its load, faults and adversaries, and the limits that a run must meet. Times are seconds from
 /// the start.
-public struct Scenario: Sendable {
+package struct Scenario: Sendable {
     /// The name of the scenario, which is its file name without the extension.
-    public var name: String
+    package var name: String
     /// A description in one sentence.
-    public var about: String
+    package var about: String
     /// The number of nodes, adversaries included.
-    public var nodes: Int
+    package var nodes: Int
     /// The duration of a run, in seconds of virtual time.
-    public var seconds: Double
+    package var seconds: Double
     /// All nodes start within this many seconds.
-    public var startWithin: Double
+    package var startWithin: Double
     /// The maximum number of peers of a node.
-    public var maxPeers: Int
+    package var maxPeers: Int
     /// The maximum number of transactions in a pool; nil for a node's default. An attack on a small pool is cheap to
     /// simulate.
-    public var poolSlots: Int? {
+    package var poolSlots: Int? {
         get { poolSlotsByNode.first }
         set { poolSlotsByNode = newValue.map { [$0] } ?? [] }
     }
@@ -48,29 +48,29 @@ public struct Scenario: Sendable {
     /// Whether blocks include blob transactions.
     package var hasBlobs: Bool = false
     /// The properties of the network.
-    public var links: LinkModel
+    package var links: LinkModel
     /// The versions of discovery that all nodes speak.
-    public var discovery = DiscoveryVersions.v4
+    package var discovery = DiscoveryVersions.v4
     /// The NAT traversal options of all nodes; nil disables NAT traversal.
     package var reach: ReachOptions?
     /// The number of validators, which are the first nodes.
-    public var signers: Int
+    package var signers: Int
     /// The consensus plugin. The default is Clique.
-    public var consensus: any ConsensusPlugin.Type = Clique.self
+    package var consensus: any ConsensusPlugin.Type = Clique.self
     /// The interval between blocks, in seconds.
-    public var period: Int
+    package var period: Int
     /// The transactions of users; nil for none.
-    public var load: Load?
+    package var load: Load?
     /// The faults, in the order of the file.
-    public var faults: [Fault]
+    package var faults: [Fault]
     /// The misbehaving nodes, by their behaviour.
-    public var adversaries: [Adversary]
+    package var adversaries: [Adversary]
     /// The nodes that join late and sync from the others; nil for none.
-    public var newcomers: Newcomers?
+    package var newcomers: Newcomers?
     /// When all faults end, and the network has to recover; nil for never.
-    public var healAt: Double?
+    package var healAt: Double?
     /// The thresholds of the invariant checks.
-    public var limits: Limits
+    package var limits: Limits
     /// The assertions of the file's `expect` section.
     package var expectations: [Expectation] = []
     /// Whether a run ends before `seconds` once the faults and the load are over and all checks pass.
@@ -108,17 +108,17 @@ public struct Scenario: Sendable {
 
     /// The transactions that users send from funded accounts. They are submitted to *gateway* nodes, which random
     /// faults spare.
-    public struct Load: Sendable {
+    package struct Load: Sendable {
         /// The number of transactions per second.
-        public var perSecond: Double
+        package var perSecond: Double
         /// The size of the calldata in each transaction, in bytes.
-        public var dataBytes: Int
+        package var dataBytes: Int
         /// The number of sending accounts.
-        public var accounts: Int
+        package var accounts: Int
         /// When the first transaction is sent.
-        public var from: Double
+        package var from: Double
         /// When the last transaction is sent.
-        public var until: Double
+        package var until: Double
         /// Whether the load has the variety of a real network; see `Workload`.
         package var isMixed: Bool = false
         /// Whether the calldata is incompressible.
@@ -128,9 +128,9 @@ public struct Scenario: Sendable {
     }
 
     /// A fault of nodes, of the network or of clocks.
-    public struct Fault: Sendable {
+    package struct Fault: Sendable {
         /// What fails.
-        public enum Kind: String, Sendable, CaseIterable {
+        package enum Kind: String, Sendable, CaseIterable {
             /// The processes of some nodes die.
             case crash
             /// Some nodes lose power, and with it some or all of their unsynced writes.
@@ -173,27 +173,27 @@ public struct Scenario: Sendable {
         }
 
         /// What fails.
-        public var kind: Kind
+        package var kind: Kind
         /// When the fault starts.
-        public var at: Double
+        package var at: Double
         /// The duration in seconds; nil if it lasts until another fault or `healAt` ends it.
-        public var lasts: Double?
+        package var lasts: Double?
         /// The share of honest nodes that it affects; for `loss`, the share of lost packets.
-        public var share: Double
+        package var share: Double
         /// Whether a partition blocks one direction only.
-        public var isOneWay = false
+        package var isOneWay = false
         /// Whether signers are exempt.
-        public var sparesSigners = false
+        package var sparesSigners = false
         /// The drift of the clocks, in parts per million.
-        public var partsPerMillion = 0
+        package var partsPerMillion = 0
         /// For `churn`: the share of the nodes that leave per hour.
-        public var perHour = 0.0
+        package var perHour = 0.0
         /// For `churn` and `writes`: how long each node stays away, in seconds.
-        public var away = 30.0
+        package var away = 30.0
         /// For `disk`: the number of bytes that can still be written before the disk is full.
-        public var room = 0
+        package var room = 0
         /// For `writes`: how often they fail.
-        public var writes = DiskFaults()
+        package var writes = DiskFaults()
         /// The groups of nodes that the file names explicitly; empty if `share` selects the nodes.
         var groups: [Set<Int>] = []
         var link = LinkFault.sound
@@ -211,9 +211,9 @@ public struct Scenario: Sendable {
     }
 
     /// Nodes that misbehave in the same way.
-    public struct Adversary: Sendable {
+    package struct Adversary: Sendable {
         /// The behaviours. The types in `Simulator` that conform to `Behaviour` describe them.
-        public enum Kind: String, Sendable, CaseIterable {
+        package enum Kind: String, Sendable, CaseIterable {
             case silent
             case withhold
             case ambiguousForms = "ambiguous-forms"
@@ -254,15 +254,15 @@ public struct Scenario: Sendable {
         }
 
         /// How the nodes misbehave.
-        public var kind: Kind
+        package var kind: Kind
         /// The share of all nodes.
-        public var share: Double
+        package var share: Double
         /// When they start to misbehave.
-        public var at: Double
+        package var at: Double
         /// The number of /24 subnets that the adversaries share; nil for no such limit. If it is set, all nodes have
         /// public addresses, because subnet limits don't apply to private ones. Each honest node then has a subnet of
         /// its own.
-        public var ranges: Int?
+        package var ranges: Int?
 
         package init(kind: Kind, share: Double, at: Double, ranges: Int?) {
             self.kind = kind
@@ -275,15 +275,15 @@ public struct Scenario: Sendable {
     /// The nodes that join late, when the others already have a chain. They have the highest indices.
     ///
     /// They download a recent state from peers (`--sync snap`), and execute only the blocks after it.
-    public struct Newcomers: Sendable {
+    package struct Newcomers: Sendable {
         /// The number of nodes.
-        public var nodes: Int
+        package var nodes: Int
         /// When they start.
-        public var at: Double
+        package var at: Double
         /// The number of unused accounts in the genesis block, which provide a state to download.
-        public var accounts: Int
+        package var accounts: Int
         /// The number of storage slots of every tenth of these accounts.
-        public var slots: Int
+        package var slots: Int
         /// Whether their peers respond like other clients (`ClientProfile`), except for validators.
         package var hasOtherClients: Bool = true
         /// Whether the seed draws `SyncObstacles`.
@@ -291,48 +291,48 @@ public struct Scenario: Sendable {
     }
 
     /// The limits that a run must meet. A nil limit isn't checked.
-    public struct Limits: Sendable {
+    package struct Limits: Sendable {
         /// The share of the running nodes that every transaction must reach within `reachSeconds`.
-        public var reachShare = 0.99
+        package var reachShare = 0.99
         /// See `reachShare`, in seconds.
-        public var reachSeconds: Double?
+        package var reachSeconds: Double?
         /// The share of transaction and block deliveries to honest running nodes that must happen within
         /// `deliverySeconds`.
-        public var deliveryShare = 0.99
+        package var deliveryShare = 0.99
         /// See `deliveryShare`, in seconds.
-        public var deliverySeconds: Double?
+        package var deliverySeconds: Double?
         /// The share of the users' transactions that must be mined while adversaries flood the pools. Those sent in the
         /// last five block periods don't count.
-        public var includedShare: Double?
+        package var includedShare: Double?
         /// The seconds within which delivery must return to `deliveryShare` after nodes crash, leave or come back.
-        public var recoverySeconds: Double?
+        package var recoverySeconds: Double?
         /// The 95th percentile of the time that blocks take to reach a node, in seconds.
-        public var blockSeconds: Double?
+        package var blockSeconds: Double?
         /// The average number of duplicates that a node gets of a block.
-        public var blockDuplicates: Double?
+        package var blockDuplicates: Double?
         /// The average number of duplicates that a node gets of a transaction.
-        public var transactionDuplicates: Double?
+        package var transactionDuplicates: Double?
         /// The average upload of a node, in bytes per second.
-        public var bytesPerSecond: Double?
+        package var bytesPerSecond: Double?
         /// The upload of a node in any single second, in bytes.
-        public var peakBytesPerSecond: Double?
+        package var peakBytesPerSecond: Double?
         /// The number of honest nodes that honest nodes may ban.
-        public var bans: Int? = 0
+        package var bans: Int? = 0
         /// The number of blocks that a node may be behind the highest one at the end.
-        public var lag: Int? = 2
+        package var lag: Int? = 2
         /// The longest continuous time for which a node may be more than `lag` blocks behind, in seconds. The first 20
         /// seconds after a node's start don't count.
-        public var offlineSeconds: Double?
+        package var offlineSeconds: Double?
         /// The share of the possible blocks that must be produced between `livesFrom` and the end.
-        public var progress: Double? = 0.5
+        package var progress: Double? = 0.5
         /// The maximum depth of a reorganization, in blocks.
-        public var reorganization: Int?
+        package var reorganization: Int?
         /// The number of acknowledged transactions that the chain may lack at the end.
         var lost: Int?
     }
 
     /// The time from which liveness is checked: the network must make progress from then on.
-    public var livesFrom: Double { max(healAt ?? startWithin, settledAt) }
+    package var livesFrom: Double { max(healAt ?? startWithin, settledAt) }
 
     package var roster: Roster { Roster(nodes: nodes, signers: signers, regions: links.regions(ofNodes: nodes)) }
 

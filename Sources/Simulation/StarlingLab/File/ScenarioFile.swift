@@ -5,14 +5,14 @@ import Links
 import Reach
 
 /// Reads scenarios from JSON5 files: JSON with comments and optional quotes.
-public enum ScenarioFile {
+package enum ScenarioFile {
     private static let networkKeys: [String] = [
         "regions", "delay_ms", "jitter_ms", "loss", "duplication", "reordering", "upload", "download", "queue_bytes",
         "nat_share", "nat_kinds", "job_ms", "measured", "bandwidth",
     ]
 
     /// Reads a scenario from a document. Errors refer to it as `file`.
-    public static func parse(_ document: [UInt8], file: String) throws(ScenarioError) -> Scenario {
+    package static func parse(_ document: [UInt8], file: String) throws(ScenarioError) -> Scenario {
         let document: ScenarioDocument = try ScenarioDocument(document, file: file)
         let name = file.split(separator: ".").first.map(String.init) ?? file
         let field = ScenarioField(place: "\(file):", value: document.root.value)

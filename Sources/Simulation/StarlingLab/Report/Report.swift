@@ -1,76 +1,76 @@
 /// The results of a run. `--compare` reads the JSON form.
-public struct Report: Codable, Sendable {
+package struct Report: Codable, Sendable {
     /// The name of the scenario.
-    public var scenario: String
+    package var scenario: String
     /// The description of the scenario.
-    public var about: String
+    package var about: String
     /// The number of nodes, adversaries included.
-    public var nodes: Int
+    package var nodes: Int
     /// The number of misbehaving nodes.
-    public var adversaries: Int
+    package var adversaries: Int
     /// The seed of the run.
-    public var seed: UInt64
+    package var seed: UInt64
     /// The crypto of the run: `real` or `plain`.
-    public var crypto: String
+    package var crypto: String
     /// The duration in virtual time, in seconds.
-    public var seconds: Double
+    package var seconds: Double
     /// The duration in real time, in seconds.
-    public var realSeconds: Double
+    package var realSeconds: Double
     /// The processor time in seconds; 0 if it wasn't measured.
-    public var processorSeconds = 0.0
+    package var processorSeconds = 0.0
     /// The number of events in the trace.
-    public var events: UInt64
+    package var events: UInt64
     /// The hash of the trace, in hexadecimal.
-    public var traceHash: String
+    package var traceHash: String
     /// The checkpoints of the trace.
-    public var checkpoints: [Checkpoint]
+    package var checkpoints: [Checkpoint]
 
     /// The highest block of an honest node at the end.
-    public var height: UInt64
+    package var height: UInt64
     /// How fast blocks of the chain reached the honest nodes.
-    public var blocks: Spread
+    package var blocks: Spread
     /// How fast transactions reached the honest nodes.
-    public var transactions: Spread
+    package var transactions: Spread
     /// The average number of duplicates that a node got of a block.
-    public var blockDuplicates: Double
+    package var blockDuplicates: Double
     /// The average number of duplicates that a node got of a transaction.
-    public var transactionDuplicates: Double
+    package var transactionDuplicates: Double
     /// The average upload of a node, in bytes per second.
-    public var bytesPerSecond: Range
+    package var bytesPerSecond: Range
     /// The upload of any node in its busiest second, in bytes.
-    public var peakBytesPerSecond: Double
+    package var peakBytesPerSecond: Double
     /// The number of peers of a node at the end.
-    public var peers: Range
+    package var peers: Range
     /// The number of entries in a node's discovery table at the end.
-    public var tableEntries: Range
+    package var tableEntries: Range
     /// All bans between nodes.
-    public var bans: [Ban]
+    package var bans: [Ban]
     /// The number of reported offences by name.
-    public var offences: [String: Int]
+    package var offences: [String: Int]
     /// The offences that honest nodes reported of honest nodes.
-    public var offencesAmongHonest: [String: Int]
+    package var offencesAmongHonest: [String: Int]
     /// The number of peer connections by final penalty score: 0, up to 50, up to 100, above 100.
-    public var scores: [Int]
+    package var scores: [Int]
     /// The number of nodes by region.
-    public var regions: [String: Int]
+    package var regions: [String: Int]
     /// The number of refused transactions of users by reason.
-    public var refusedSubmissions: [String: Int]
+    package var refusedSubmissions: [String: Int]
     /// The depth of the deepest reorganization, in blocks.
-    public var deepestReorganization: Int
+    package var deepestReorganization: Int
     /// Failures of nodes, one sentence each.
-    public var failures: [String]
+    package var failures: [String]
     /// The state of the network at each second.
-    public var samples: [Sample]
+    package var samples: [Sample]
     /// The times of the faults.
-    public var faults: [Window]
+    package var faults: [Window]
     /// The results of all invariant checks and assertions.
-    public var verdicts: [Verdict]
+    package var verdicts: [Verdict]
     /// Delivery under the scenario's limit; nil if the scenario has none.
-    public var delivery: Delivery?
+    package var delivery: Delivery?
     /// The cost and effect of a transaction flood; nil without adversaries that have funded accounts.
-    public var flood: Flood?
+    package var flood: Flood?
     /// Recovery of delivery after disruptions; nil if the scenario has no limit for it.
-    public var recovery: Recovery?
+    package var recovery: Recovery?
 
     package init(
         scenario: String, about: String, nodes: Int, adversaries: Int, seed: UInt64, crypto: String, seconds: Double,
@@ -115,13 +115,13 @@ public struct Report: Codable, Sendable {
     }
 
     /// A checkpoint of the trace.
-    public struct Checkpoint: Codable, Sendable, Hashable {
+    package struct Checkpoint: Codable, Sendable, Hashable {
         /// The number of events so far.
-        public var count: UInt64
+        package var count: UInt64
         /// The virtual time, in nanoseconds since the Unix epoch.
-        public var moment: Int64
+        package var moment: Int64
         /// The hash of the trace so far, in hexadecimal.
-        public var hash: String
+        package var hash: String
 
         package init(count: UInt64, moment: Int64, hash: String) {
             self.count = count
@@ -131,21 +131,21 @@ public struct Report: Codable, Sendable {
     }
 
     /// How fast messages reached the nodes that were up. Times are in seconds.
-    public struct Spread: Codable, Sendable {
+    package struct Spread: Codable, Sendable {
         /// The number of messages measured.
-        public var count = 0
+        package var count = 0
         /// The share of the expected deliveries, one per message and node, that happened by the end of the run.
-        public var reached = 0.0
+        package var reached = 0.0
         /// The median time.
-        public var p50 = 0.0
+        package var p50 = 0.0
         /// The 95th percentile of the times.
-        public var p95 = 0.0
+        package var p95 = 0.0
         /// The 99th percentile of the times.
-        public var p99 = 0.0
+        package var p99 = 0.0
         /// The longest time.
-        public var longest = 0.0
+        package var longest = 0.0
         /// Pairs of a time and the share of nodes that were reached until then.
-        public var curve: [[Double]] = []
+        package var curve: [[Double]] = []
 
         package init() {}
     }
@@ -153,19 +153,19 @@ public struct Report: Codable, Sendable {
     /// The timely deliveries of transactions and canonical blocks.
     ///
     /// A *pair* is one expected delivery: a message, and an honest running node that should receive it.
-    public struct Delivery: Codable, Sendable {
+    package struct Delivery: Codable, Sendable {
         /// The time limit, in seconds.
-        public var seconds: Double
+        package var seconds: Double
         /// The number of pairs.
-        public var pairs = 0
+        package var pairs = 0
         /// The number of pairs delivered in time.
-        public var delivered = 0
+        package var delivered = 0
         /// The lowest share of timely deliveries in any ten-second interval.
-        public var worst = 1.0
+        package var worst = 1.0
         /// The node with the lowest share; nil if there are no pairs.
-        public var worstNode: Int?
+        package var worstNode: Int?
         /// The share of that node.
-        public var worstNodeShare = 1.0
+        package var worstNodeShare = 1.0
 
         package init(seconds: Double) {
             self.seconds = seconds
@@ -175,37 +175,37 @@ public struct Report: Codable, Sendable {
         package var checker: String { "blocks and transactions reach the nodes in \(Text.short(seconds)) s" }
 
         /// The share of pairs delivered in time; 0 if there are none.
-        public var share: Double { pairs > 0 ? Double(delivered) / Double(pairs) : 0 }
+        package var share: Double { pairs > 0 ? Double(delivered) / Double(pairs) : 0 }
     }
 
     /// A flood of transactions by adversaries that own accounts.
-    public struct Flood: Codable, Sendable {
+    package struct Flood: Codable, Sendable {
         /// The fees that the adversaries have paid, in ether.
-        public var ether = 0.0
+        package var ether = 0.0
         /// The number of their transactions that are in blocks.
-        public var mined = 0
+        package var mined = 0
         /// The number of users' transactions that had time to be included.
-        public var users = 0
+        package var users = 0
         /// The number of these that are in blocks.
-        public var included = 0
+        package var included = 0
 
         package init() {}
 
         /// The share of the users' transactions that are in blocks; 0 if there are none.
-        public var includedShare: Double { users > 0 ? Double(included) / Double(users) : 0 }
+        package var includedShare: Double { users > 0 ? Double(included) / Double(users) : 0 }
     }
 
     /// How soon new messages reached the running nodes again after nodes crashed, left or came back.
-    public struct Recovery: Codable, Sendable {
+    package struct Recovery: Codable, Sendable {
         /// The number of times at which nodes crashed, left or came back.
-        public var disruptions: Int
+        package var disruptions: Int
         /// The number of expected deliveries; see `Delivery`.
-        public var pairs: Int
+        package var pairs: Int
         /// The longest time after a disruption for which there were pairs, in whole seconds.
-        public var longest: Int
+        package var longest: Int
         /// The recovery time in whole seconds: from then on, enough pairs were delivered in every second after every
         /// disruption. More than `longest` if that never happened.
-        public var seconds: Int
+        package var seconds: Int
 
         package init(disruptions: Int, pairs: Int, longest: Int, seconds: Int) {
             self.disruptions = disruptions
@@ -216,13 +216,13 @@ public struct Report: Codable, Sendable {
     }
 
     /// The minimum, median and maximum of a value over the honest nodes.
-    public struct Range: Codable, Sendable {
+    package struct Range: Codable, Sendable {
         /// The minimum.
-        public var least = 0.0
+        package var least = 0.0
         /// The median.
-        public var median = 0.0
+        package var median = 0.0
         /// The maximum.
-        public var most = 0.0
+        package var most = 0.0
 
         package init(least: Double = 0.0, median: Double = 0.0, most: Double = 0.0) {
             self.least = least
@@ -232,15 +232,15 @@ public struct Report: Codable, Sendable {
     }
 
     /// A ban of one node by another.
-    public struct Ban: Codable, Sendable {
+    package struct Ban: Codable, Sendable {
         /// The index of the node that banned.
-        public var by: Int
+        package var by: Int
         /// The index of the banned node.
-        public var of: Int
+        package var of: Int
         /// Whether both nodes are honest.
-        public var isOfHonest: Bool
+        package var isOfHonest: Bool
         /// When it happened, in seconds since the start.
-        public var second: Double
+        package var second: Double
 
         package init(by: Int, of: Int, isOfHonest: Bool, second: Double) {
             self.by = by
@@ -251,21 +251,21 @@ public struct Report: Codable, Sendable {
     }
 
     /// The state of the network at one second.
-    public struct Sample: Codable, Sendable {
+    package struct Sample: Codable, Sendable {
         /// The time in seconds since the start.
-        public var second: Double
+        package var second: Double
         /// The number of running nodes.
-        public var running: Int
+        package var running: Int
         /// The head of the node that is furthest behind.
-        public var lowest: UInt64
+        package var lowest: UInt64
         /// The highest head.
-        public var highest: UInt64
+        package var highest: UInt64
         /// The average number of peers.
-        public var peers: Double
+        package var peers: Double
         /// The average upload of a node in this second, in bytes.
-        public var bytesPerNode: Double
+        package var bytesPerNode: Double
         /// The number of capability messages since the start.
-        public var messages: UInt64
+        package var messages: UInt64
 
         package init(
             second: Double, running: Int, lowest: UInt64, highest: UInt64, peers: Double, bytesPerNode: Double,
@@ -282,13 +282,13 @@ public struct Report: Codable, Sendable {
     }
 
     /// The time of a fault, in seconds since the start.
-    public struct Window: Codable, Sendable {
+    package struct Window: Codable, Sendable {
         /// The kind of the fault.
-        public var name: String
+        package var name: String
         /// The start.
-        public var from: Double
+        package var from: Double
         /// The end.
-        public var to: Double
+        package var to: Double
 
         package init(name: String, from: Double, to: Double) {
             self.name = name
@@ -298,15 +298,15 @@ public struct Report: Codable, Sendable {
     }
 
     /// The result of one invariant check or assertion.
-    public struct Verdict: Codable, Sendable {
+    package struct Verdict: Codable, Sendable {
         /// The class of property that is checked.
-        public enum Kind: String, Codable, Sendable {
+        package enum Kind: String, Codable, Sendable {
             case safety
             case liveness
         }
 
         /// Whether a check passed.
-        public enum Outcome: String, Codable, Sendable {
+        package enum Outcome: String, Codable, Sendable {
             case holds
             case fails
             /// The step, fault or check didn't run, or the run provided too little data for it.
@@ -314,17 +314,17 @@ public struct Report: Codable, Sendable {
         }
 
         /// The invariant, as a sentence.
-        public var name: String
+        package var name: String
         /// Whether it is about safety or liveness.
-        public var kind: Kind
+        package var kind: Kind
         /// The result.
-        public var outcome: Outcome
+        package var outcome: Outcome
         /// The measured value.
-        public var found: String
+        package var found: String
         /// The limit for it.
-        public var limit: String
+        package var limit: String
         /// The file and line of an assertion; nil for a built-in check.
-        public var place: String?
+        package var place: String?
         /// The keys of the file's `limits` that the check enforces.
         var limitKeys: [String] = []
 
@@ -340,12 +340,12 @@ public struct Report: Codable, Sendable {
         }
 
         /// Whether the check passed.
-        public var holds: Bool { outcome == .holds }
+        package var holds: Bool { outcome == .holds }
     }
 
     /// The exit code of `starling simulate`.
     ///
     /// It is 0 if all checks pass, 1 if an assertion of the file fails, 3 if safety is violated, 4 if only liveness is
     /// violated, and 5 if nothing fails but a check is inconclusive.
-    public var exitCode: Int32 { verdicts.exitCode }
+    package var exitCode: Int32 { verdicts.exitCode }
 }

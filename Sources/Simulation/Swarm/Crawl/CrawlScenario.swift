@@ -1,39 +1,39 @@
-public import Primitives
+package import Primitives
 
 /// A network of discv5 nodes, and a crawl of it that begins with one of them.
 ///
 /// The nodes run the production discv5 code with real encryption, and the crawler is that of `starling discv5 crawl`.
 /// Tables are already filled at the start, and only the crawler's traffic is simulated.
-public struct CrawlScenario: Sendable {
+package struct CrawlScenario: Sendable {
     /// The number of nodes.
-    public var nodes = 50_000
+    package var nodes = 50_000
     /// The seed of all randomness.
-    public var seed: UInt64 = 1
+    package var seed: UInt64 = 1
     /// The share of dead nodes, which the others still have in their tables.
-    public var deadShare = 0.05
+    package var deadShare = 0.05
     /// The share of datagrams that are lost.
-    public var loss = 0.0
+    package var loss = 0.0
 
     /// 50,000 nodes, of which one in twenty is dead.
-    public init() {}
+    package init() {}
 
     /// Crawls the network, using all cores. The result doesn't depend on the number of cores.
     ///
     /// - Parameter progress: called after each virtual second, with the result so far.
-    public func run(progress: (CrawlResult) -> Void = { _ in }) -> CrawlResult {
+    package func run(progress: (CrawlResult) -> Void = { _ in }) -> CrawlResult {
         var crawl = SimulatedCrawl(self)
         return crawl.run(progress)
     }
 }
 
 /// The findings and the cost of a crawl.
-public struct CrawlResult: Hashable, Sendable {
+package struct CrawlResult: Hashable, Sendable {
     /// Datagrams in one direction.
-    public struct Traffic: Hashable, Sendable {
+    package struct Traffic: Hashable, Sendable {
         /// The number of datagrams.
-        public internal(set) var datagrams = 0
+        package internal(set) var datagrams = 0
         /// Their total size in bytes, without IP and UDP headers.
-        public internal(set) var bytes = 0
+        package internal(set) var bytes = 0
 
         mutating func count(_ datagram: [UInt8]) {
             datagrams += 1
@@ -42,19 +42,19 @@ public struct CrawlResult: Hashable, Sendable {
     }
 
     /// The number of nodes that aren't dead.
-    public let alive: Int
+    package let alive: Int
     /// The number of nodes that have answered.
-    public internal(set) var found = 0
+    package internal(set) var found = 0
     /// The number of nodes that were visited and haven't answered.
-    public internal(set) var silent = 0
+    package internal(set) var silent = 0
     /// The virtual time from the first datagram to the end of the last visit.
-    public internal(set) var duration = Duration.zero
+    package internal(set) var duration = Duration.zero
     /// The crawler's outbound traffic.
-    public internal(set) var sent = Traffic()
+    package internal(set) var sent = Traffic()
     /// The crawler's inbound traffic.
-    public internal(set) var received = Traffic()
+    package internal(set) var received = Traffic()
     /// The hash of all datagrams that the crawler has sent, with their times. Identical runs have the same hash.
-    public internal(set) var trace = Hash32()
+    package internal(set) var trace = Hash32()
 
     init(alive: Int) { self.alive = alive }
 }

@@ -1,28 +1,28 @@
-public import Links
+package import Links
 import SansIO
 
 /// A network, and the searches in it. It is the same for every method.
-public struct SearchScenario: Sendable {
+package struct SearchScenario: Sendable {
     /// The number of nodes.
-    public var nodes = 1_000
+    package var nodes = 1_000
     /// The seed of all randomness.
-    public var seed: UInt64 = 1
+    package var seed: UInt64 = 1
     /// The number of searches.
-    public var searches = 1_000
+    package var searches = 1_000
     /// The share of dead nodes that are still in tables. Tables aren't repaired.
-    public var deadShare = 0.0
+    package var deadShare = 0.0
     /// The share of nodes that have the rare item, for methods that search for items instead of nodes.
-    public var itemShare = 0.001
+    package var itemShare = 0.001
     /// The time from a query to its response.
-    public var roundTrip = Duration.milliseconds(100)
+    package var roundTrip = Duration.milliseconds(100)
     /// The timeout of a query (go-ethereum's discv4: respTimeout).
-    public var timeout = Duration.milliseconds(500)
+    package var timeout = Duration.milliseconds(500)
 
-    public init() {}
+    package init() {}
 }
 
 /// A method to find something in a network.
-public enum SearchMethod: String, CaseIterable, Sendable {
+package enum SearchMethod: String, CaseIterable, Sendable {
     /// XOR metric, 17 buckets of 16 nodes, three concurrent queries, 16 nodes per response.
     case kademlia
     /// A ring with fingers at powers of two, and 16 successors.
@@ -35,7 +35,7 @@ public enum SearchMethod: String, CaseIterable, Sendable {
     case randomWalks = "random-walks"
 
     /// Whether it finds the node nearest to a key, instead of any node with a rare item.
-    public var isStructured: Bool {
+    package var isStructured: Bool {
         switch self {
         case .kademlia, .chord, .pastry: true
         case .flooding, .randomWalks: false
@@ -44,26 +44,26 @@ public enum SearchMethod: String, CaseIterable, Sendable {
 }
 
 /// The results of one method.
-public struct SearchResult: Sendable {
+package struct SearchResult: Sendable {
     /// The method.
-    public let method: SearchMethod
+    package let method: SearchMethod
     /// The number of nodes.
-    public let nodes: Int
+    package let nodes: Int
     /// The share of dead nodes.
-    public let deadShare: Double
+    package let deadShare: Double
     /// The share of successful searches: they found the living node nearest to the key, or a node with the item.
-    public let success: Double
+    package let success: Double
     /// The number of referrals on the path to the result, for successful searches.
-    public let hops: Distribution
+    package let hops: Distribution
     /// The number of queries and responses, for all searches.
-    public let messages: Distribution
+    package let messages: Distribution
     /// The size of all messages in bytes, for all searches.
-    public let bytes: Distribution
+    package let bytes: Distribution
     /// The duration in seconds, for all searches.
-    public let seconds: Distribution
+    package let seconds: Distribution
 
     /// Runs the searches of a scenario.
-    public static func run(_ method: SearchMethod, _ scenario: SearchScenario) -> SearchResult {
+    package static func run(_ method: SearchMethod, _ scenario: SearchScenario) -> SearchResult {
         var random = NodeRandom(seed: scenario.seed, stream: randomStream)
         let population = Population(scenario, random: &random)
         let outcomes =

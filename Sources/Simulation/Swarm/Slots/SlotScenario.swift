@@ -1,4 +1,4 @@
-public import Links
+package import Links
 import SansIO
 
 /// An eclipse attack on a node's outbound slots, in which an attacker offers its own nodes as dial candidates.
@@ -6,9 +6,9 @@ import SansIO
 /// The node runs the production `PeerBook`. Discovery finds a few honest nodes per second, most of which have no free
 /// slot, as on the public network. The attacker's nodes are found first and always accept. They deliver no blocks, and
 /// only transactions that are never included and so cost nothing.
-public struct SlotScenario: Sendable {
+package struct SlotScenario: Sendable {
     /// How the attacker's nodes become known.
-    public enum Attack: String, CaseIterable, Sendable {
+    package enum Attack: String, CaseIterable, Sendable {
         /// Many ids at addresses of one /24 (Marcus, Heilman and Goldberg 2018, eprint 2018/236).
         case oneSubnet = "one-subnet"
         /// Many ids at addresses in distinct /16s, and so in distinct /24s (Henningsen et al. 2019, arXiv 1908.10141).
@@ -23,7 +23,7 @@ public struct SlotScenario: Sendable {
         case slotHijack = "slot-hijack"
 
         /// The number of addresses that the attacker had in the corresponding paper.
-        public var budget: Int {
+        package var budget: Int {
             switch self {
             case .oneSubnet, .manySubnets: 2
             case .nodeList, .unsolicited, .slotHijack: 28
@@ -32,30 +32,30 @@ public struct SlotScenario: Sendable {
     }
 
     /// The attack.
-    public var attack: Attack
+    package var attack: Attack
     /// The number of the attacker's addresses.
-    public var addresses: Int
+    package var addresses: Int
     /// The seed of all randomness.
-    public var seed: UInt64 = 1
+    package var seed: UInt64 = 1
     /// The number of honest nodes that can be found, in 250 network groups.
-    public var honest = 1_000
+    package var honest = 1_000
     /// The honest nodes found per second.
-    public var foundPerSecond = 3
+    package var foundPerSecond = 3
     /// The share of honest nodes with a free slot: fewer than a fifth of the public ones (Wang et al. 2026), and a
     /// twentieth while the attacker takes them.
-    public var freeShare: Double
+    package var freeShare: Double
     /// The duration of a run. The slots are measured during its second half.
-    public var duration = Duration.seconds(1_800)
+    package var duration = Duration.seconds(1_800)
 
     /// Creates a scenario in which the attacker has `attack.budget` addresses.
-    public init(_ attack: Attack) {
+    package init(_ attack: Attack) {
         self.attack = attack
         addresses = attack.budget
         freeShare = attack == .slotHijack ? 0.05 : 0.2
     }
 
     /// The average share of honest nodes among the dialed peers in the second half of the time.
-    public func honestShare() -> Double {
+    package func honestShare() -> Double {
         var run = SlotRun(self)
         if attack == .slotHijack { run.restart() }
         var sum = 0.0
@@ -69,23 +69,23 @@ public struct SlotScenario: Sendable {
 }
 
 /// The number of addresses at which an attack takes more than half of the slots.
-public struct SlotBudget: Sendable {
+package struct SlotBudget: Sendable {
     /// The attack.
-    public let attack: SlotScenario.Attack
+    package let attack: SlotScenario.Attack
     /// The share of honest dialed peers for each seed, if the attacker has `attack.budget` addresses.
-    public let shares: Distribution
+    package let shares: Distribution
     /// The highest number of addresses found at which at least half of the slots are honest with every seed.
-    public let holds: Int
+    package let holds: Int
     /// The lowest number of addresses found at which the attack succeeds with some seed; nil if there is none up to the
     /// maximum.
-    public let fails: Int?
+    package let fails: Int?
 
     /// Searches by doubling and bisection.
     ///
     /// - Parameters:
     ///   - most: the maximum number of addresses.
     ///   - shares: runs a scenario with all seeds; the caller may use many threads.
-    public static func search(
+    package static func search(
         _ attack: SlotScenario.Attack, most: Int = 1_024, shares: (SlotScenario) -> [Double]
     ) -> SlotBudget {
         func tried(_ addresses: Int) -> [Double] {

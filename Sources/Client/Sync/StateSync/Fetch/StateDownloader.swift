@@ -1,8 +1,8 @@
-public import Chain
-public import DevP2P
-public import EthWire
+package import Chain
+package import DevP2P
+package import EthWire
 import Primitives
-public import SansIO
+package import SansIO
 import Storage
 
 /// Downloads the state of a recent block, the *pivot*, over `snap`, and writes it to the state tables.
@@ -20,9 +20,9 @@ import Storage
 /// (`TrieNodePosition`).
 ///
 /// Sans-IO, like `RecordDownloader`: it appends actions and never reads the store.
-public struct StateDownloader: Sendable {
+package struct StateDownloader: Sendable {
     /// An action for the owner to perform, in order.
-    public indirect enum Action: Sendable {
+    package indirect enum Action: Sendable {
         case send(SnapMessage, to: Peer)
         /// Run a task on a worker thread, then call `taskCompleted`.
         case run(StateTask)
@@ -70,7 +70,7 @@ public struct StateDownloader: Sendable {
     private(set) var progress: StateProgress?
     /// The block after which healing may need access lists (`StateProgress.since`); nil if there is none yet. The owner
     /// must not prune the history from this block on.
-    public internal(set) var since: BlockID?
+    package internal(set) var since: BlockID?
     private var changes = StateChanges()
     private var missingSlots = SlotEstimate()
     private var healing = HealingStrategy()
@@ -84,19 +84,19 @@ public struct StateDownloader: Sendable {
     var outbox = Outbox<Action>()
 
     /// Creates an idle downloader. Call `begin` and `follow` to start it.
-    public init() {}
+    package init() {}
 
     /// Removes and returns the actions since the last call, in order.
-    public mutating func takeActions() -> [Action] { outbox.drain() }
+    package mutating func takeActions() -> [Action] { outbox.drain() }
 
     /// The block whose state is wanted; nil if none is.
-    public var pivot: StatePivot? { pivots.last }
+    package var pivot: StatePivot? { pivots.last }
 
     /// Whether healing needs a peer with snap/1.
     var needsTrieNodes: Bool { isActive && healing.needsTrieNodes }
 
     /// Whether a state is being fetched.
-    public var isActive: Bool { if case .idle = phase { false } else { true } }
+    package var isActive: Bool { if case .idle = phase { false } else { true } }
 
     /// The download as the planner sees it; nil if there is none.
     var planned: SyncFacts.State? {
@@ -111,7 +111,7 @@ public struct StateDownloader: Sendable {
 
     /// The progress of each kind of data. Totals are extrapolated from the downloaded fraction of the hash space,
     /// because hashes are uniformly distributed.
-    public var phases: [SyncPhase.Kind: (done: UInt64, total: UInt64)] {
+    package var phases: [SyncPhase.Kind: (done: UInt64, total: UInt64)] {
         guard let progress else { return [:] }
         func estimate(_ done: UInt64, waiting: Int = 0) -> (done: UInt64, total: UInt64) {
             (done, max(UInt64(Double(done) / max(accountCoverage, 0.001)), done + UInt64(waiting)))
@@ -132,10 +132,10 @@ public struct StateDownloader: Sendable {
     }
 
     /// The kinds of `phases`.
-    public static let kinds: [SyncPhase.Kind] = [.accounts, .slots, .codes, .tries, .nodes]
+    package static let kinds: [SyncPhase.Kind] = [.accounts, .slots, .codes, .tries, .nodes]
 
     /// When to call `proceed` next, besides the scheduler's deadline; nil for never.
-    public var deadline: Instant? {
+    package var deadline: Instant? {
         if case .failed(let moment) = phase { return isDrained ? moment : nil }
         return isActive ? healing.deadline(after: lastUpdate) : nil
     }
@@ -145,7 +145,7 @@ public struct StateDownloader: Sendable {
     /// - Parameter keepsState: whether the local state is recent enough to fetch only the differences. Otherwise a
     ///   whole new state is downloaded. The old one then stays readable until the new one is complete, unless it is far
     ///   behind the head (`SyncPlan.isFar`), in which case it is deleted first.
-    public mutating func begin(keepsState: Bool = false, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func begin(keepsState: Bool = false, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard case .idle = phase else { return }
         self.keepsState = keepsState
         phase = .opening
@@ -154,7 +154,7 @@ public struct StateDownloader: Sendable {
     }
 
     /// Moves the pivot. Data from earlier pivots is kept.
-    public mutating func follow(_ pivot: StatePivot, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func follow(_ pivot: StatePivot, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard pivot != self.pivot else { return }
         pivots = pivots.suffix(Self.maxPivots - 1) + [pivot]
         // A peer that lacked the old state may have this one.
@@ -176,7 +176,7 @@ public struct StateDownloader: Sendable {
     /// Handles a response.
     ///
     /// - Parameter items: the RLP items after the request id.
-    public mutating func received(
+    package mutating func received(
         _ id: SnapMessageID, requestID: UInt64, _ items: [UInt8], from peer: Peer, now: Instant,
         _ scheduler: inout DownloadScheduler
     ) {
@@ -187,7 +187,8 @@ public struct StateDownloader: Sendable {
     }
 
     /// Handles the result of a `run` action.
-    public mutating func taskCompleted(_ result: StateTask.Result, now: Instant, _ scheduler: inout DownloadScheduler) {
+    package mutating func taskCompleted(_ result: StateTask.Result, now: Instant, _ scheduler: inout DownloadScheduler)
+    {
         switch result.outcome {
         case .opened(let missing, let progress, let isBuilt):
             // Each pivot move writes the differences found so far, and reopens the download. That isn't progress.

@@ -1,10 +1,10 @@
-public import Chain
+package import Chain
 import Primitives
 import RLP
 import Storage
 
 /// The progress of a state download, which is stored with the missing parts.
-public struct StateProgress: Hashable, Sendable {
+package struct StateProgress: Hashable, Sendable {
     private static let version: UInt64 = 3
 
     /// The block from which healing starts: anything that has changed after it may be missing or stale.
@@ -12,15 +12,15 @@ public struct StateProgress: Hashable, Sendable {
     /// It begins as the pivot of the first response (nil until then), or as the block of the local state if that state
     /// is healed in place. It advances as access lists are applied, and moves back to the common ancestor after a
     /// reorg. Later pivots are stored among the missing parts (`MissingPart.changes`).
-    public var since: BlockID?
+    package var since: BlockID?
     /// The number of downloaded accounts.
-    public var accounts: UInt64 = 0
+    package var accounts: UInt64 = 0
     /// The number of downloaded storage slots.
-    public var slots: UInt64 = 0
+    package var slots: UInt64 = 0
     /// The number of downloaded bytecodes.
-    public var codes: UInt64 = 0
+    package var codes: UInt64 = 0
     /// The number of trie nodes downloaded for healing.
-    public var nodes: UInt64 = 0
+    package var nodes: UInt64 = 0
 
     init(since: BlockID? = nil) { self.since = since }
 

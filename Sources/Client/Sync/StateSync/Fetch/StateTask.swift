@@ -1,12 +1,12 @@
 import Chain
 import KeyValue
 import Primitives
-public import Storage
+package import Storage
 
 /// Work for a worker thread: checks and stores a response, or computes the tries.
 ///
 /// Pass the result of `run` to `StateDownloader.taskCompleted`.
-public struct StateTask: Sendable {
+package struct StateTask: Sendable {
     indirect enum Work: Sendable {
         /// Resumes a download, or starts a new one. With `keepsState`, the local state is healed to the pivot. With
         /// `isNew`, an unfinished download is discarded.
@@ -28,7 +28,7 @@ public struct StateTask: Sendable {
     }
 
     /// The result of a task.
-    public struct Result: Sendable {
+    package struct Result: Sendable {
         enum Outcome: Sendable {
             /// The stored progress. `isBuilt`: the tries are complete, but need healing, because they match no current
             /// pivot.
@@ -70,10 +70,10 @@ public struct StateTask: Sendable {
     ///
     /// Later tasks write the state too, but `EthNode` imports blocks without executing them until the download has
     /// ended.
-    public var isExclusive: Bool { if case .open = work { true } else { false } }
+    package var isExclusive: Bool { if case .open = work { true } else { false } }
 
     /// Runs the task.
-    public func run(on chain: ChainStore) -> Result {
+    package func run(on chain: ChainStore) -> Result {
         do throws(StateError) {
             let incoming: IncomingState? = try storing { () throws(StorageError) in try IncomingState(of: chain) }
             return Result(outcome: try outcome(chain, incoming))
