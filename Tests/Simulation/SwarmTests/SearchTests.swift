@@ -29,7 +29,7 @@ struct SearchTests {
         let result = SearchResult.run(method, Self.scenario(dead: 0.2))
         #expect(result.success > 0.95)
         // Who asks nodes one by one waits for some of the dead.
-        if method.isStructured { #expect((result.seconds.quantile(0.95) ?? 0) >= 0.5) }
+        if [.kademlia, .chord, .pastry].contains(method) { #expect((result.seconds.quantile(0.95) ?? 0) >= 0.5) }
     }
 
     @Test func superpeersNeedATenthOfFloodingsMessagesAndSurviveFailures() throws {

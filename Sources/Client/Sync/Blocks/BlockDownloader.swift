@@ -102,9 +102,6 @@ package struct BlockDownloader: Sendable {
         return DownloadProgress(current: local.number, target: target)
     }
 
-    /// The sync peer.
-    package var followedPeer: Peer? { session?.syncPeer }
-
     /// Whether blocks are being downloaded or imported.
     package var isFetching: Bool { session?.hasQueuedBlocks ?? false }
 

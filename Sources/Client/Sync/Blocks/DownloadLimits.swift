@@ -64,8 +64,6 @@ package struct DownloadLimits: Sendable, Hashable {
     /// The number of local headers that a probe covers. It is small, because most probes find nothing.
     package var probeOverlap: UInt64 = 2
 
-    package init() {}
-
     /// Returns `first`, doubled for each consecutive failure, up to `limit`.
     func patience(_ first: Duration, upTo limit: Duration, failures: Int) -> Duration {
         var patience = first

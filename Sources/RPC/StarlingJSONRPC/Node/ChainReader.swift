@@ -186,11 +186,6 @@ package struct ChainReader: Sendable {
         return .stateBehind(header, stored: head, isFollowing: isExecuted || next?.blockAccessListHash != nil)
     }
 
-    /// Whether this node has executed a block, and not only stored it.
-    package func hasExecuted(_ hash: Hash32) throws(RPCError) -> Bool {
-        isExecuted ? try load { () throws(StorageError) in try store.hasReachedState(after: hash) } : false
-    }
-
     package func account(_ address: Address, at selector: BlockSelector) throws(RPCError) -> Account {
         try state(at: selector) { (state) throws(ExecutionError) in try state.account(address) ?? Account() }
     }

@@ -33,14 +33,6 @@ package enum SearchMethod: String, CaseIterable, Sendable {
     case flooding
     /// A random graph, in which 16 walkers carry the query from peer to peer.
     case randomWalks = "random-walks"
-
-    /// Whether it finds the node nearest to a key, instead of any node with a rare item.
-    package var isStructured: Bool {
-        switch self {
-        case .kademlia, .chord, .pastry: true
-        case .flooding, .randomWalks: false
-        }
-    }
 }
 
 /// The results of one method.

@@ -456,3 +456,7 @@ struct BlockDownloaderTests {
         #expect(bench.headers([], id: id, from: a) == ["report unsolicitedResponse #1"])
     }
 }
+
+extension BlockDownloader {
+    var followedPeer: Peer? { session?.syncPeer }
+}
