@@ -10,6 +10,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tools" / "Conventions"))
 
 from check import RULES, main
+from declaration_rules import INTERNAL_MODULES
 from doc_rules import REFERENCE_PAGE
 from layering_rules import LAB_MODULES, P2P_MODULES
 from project import MANIFEST, Project
@@ -243,6 +244,14 @@ class RuleTests(unittest.TestCase):
 
     def test_doc_comments(self):
         self.expect({FILE: PUBLIC_DECLARATIONS}, *(f"{FILE}:{line}" for line in (5, 8, 9, 13, 26)))
+
+    def test_internal_modules(self) -> None:
+        modules = manifest(Low=", ".join(f'module("{name}")' for name in INTERNAL_MODULES))
+        file = f"Sources/Low/{min(INTERNAL_MODULES)}/A.swift"
+        self.expect(modules | {file: "@_exported public import B\n// public\npackage struct A {}\n", FILE: "public struct A {}\n"})
+        self.expect(modules | {file: "public enum A {\n    case a\n}\npublic func f() {}\n"}, f"{file}:1", f"{file}:4")
+        self.expect(modules | {file: "extension B {\n    @inlinable public static var b: Int { 1 }\n}\n"}, f"{file}:2")
+        self.expect({}, *["Package.swift:1"] * len(INTERNAL_MODULES))
 
     def test_unused_declarations(self):
         self.expect({FILE: UNUSED_DECLARATIONS, "Tests/A/A.swift": "counter.half"}, f"{FILE}:3", f"{FILE}:10")

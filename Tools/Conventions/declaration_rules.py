@@ -1,11 +1,19 @@
-"""Rules for declarations: public ones are documented, and all others are used."""
+"""Rules for declarations: public ones are documented and outside the internal modules, and all others are used."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 
 from declarations import Declaration
-from project import Finding, Project, Rule, stale_exception
+from project import MANIFEST, Finding, Project, Rule, stale_exception
 from source import IDENTIFIER, SourceFile, count_identifiers
+
+# Modules without API for library users.
+INTERNAL_MODULES: set[str] = {
+    "BlockFiles", "Cluster", "ClusterCommands", "Curves", "EVM", "Files", "LabCommands", "NodeCommands", "Recording",
+    "Scenarios", "StarlingArchives", "StarlingAssets", "StarlingContent", "StarlingDevChain", "StarlingEngineAPI",
+    "StarlingHistory", "StarlingLab", "StarlingLibC", "StarlingMain", "StarlingMonitoring", "StarlingSnapshots",
+    "StarlingTraceRPC", "Swarm", "ToolCommands",
+}
 
 # Requirements of standard protocols, which inherit their documentation.
 STANDARD_WITNESSES = {
@@ -92,6 +100,17 @@ def doc_comments(project: Project) -> Iterator[Finding]:
                 yield Finding(file.path, declaration.first, message)
 
 
+def internal_modules(project: Project) -> Iterator[Finding]:
+    """Internal modules have no public declarations."""
+    for name in sorted(INTERNAL_MODULES - project.modules.keys()):
+        yield Finding(MANIFEST, 1, f"{name} isn't a module; update INTERNAL_MODULES in Tools/Conventions/declaration_rules.py")
+    for file in project.sources_in(*INTERNAL_MODULES):
+        for declaration in file.declarations:
+            if declaration.is_public and not (declaration.owner and declaration.owner.is_public):
+                message = f"{declaration.qualified_name} is public in the internal module {file.module}; make it package"
+                yield Finding(file.path, declaration.first, message)
+
+
 def unused_declarations(project: Project) -> Iterator[Finding]:
     """Non-public declarations are used outside tests. Any use of the same identifier counts."""
     occurrences = count_identifiers(project.sources + project.examples + project.swift_files("Tools"))
@@ -119,4 +138,4 @@ def unused_declarations(project: Project) -> Iterator[Finding]:
         yield stale_exception(__file__, name)
 
 
-RULES: list[Rule] = [doc_comments, unused_declarations]
+RULES: list[Rule] = [doc_comments, internal_modules, unused_declarations]
