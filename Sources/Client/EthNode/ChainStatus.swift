@@ -1,7 +1,7 @@
 package import Chain
 import Consensus
 public import DevP2P
-public import Gossip
+package import Gossip
 public import NodeCore
 import Primitives
 import SansIO
@@ -49,9 +49,9 @@ public struct ChainSnapshot: Sendable {
     /// The newest block that the consensus has declared final; nil if there is none.
     package var finalized: ChainHead?
     /// Imports and reorganizations since the node started.
-    public package(set) var activity = ChainActivity()
+    package var activity = ChainActivity()
     /// The arrivals of the latest blocks, the newest last. A block without a source was produced by this node.
-    public package(set) var arrivals: [BlockArrival] = []
+    package var arrivals: [BlockArrival] = []
     /// A hard fork that other nodes advertise and this node's configuration lacks; nil if there is none.
     public package(set) var unknownFork: UnknownFork?
     /// The warning that the consensus client expects a different hard fork. The RPC server sets it.
@@ -153,7 +153,7 @@ extension EthNode {
     /// The transaction pool.
     ///
     /// Don't keep this value: as long as a copy exists, the next change copies the whole pool.
-    public var transactionPool: TransactionPool { transactions.pool }
+    package var transactionPool: TransactionPool { transactions.pool }
 
     /// The pool's candidates for the next block. Together they exceed the block gas limit, because some may fail.
     package var candidates: [PoolEntry] {
@@ -161,10 +161,7 @@ extension EthNode {
     }
 
     /// The arrivals of the latest blocks, the newest last. A block without a source was produced by this node.
-    public var blockArrivals: [BlockArrival] { node.blockArrivals }
-
-    /// Imports and reorganizations since the node started.
-    public var chainActivity: ChainActivity { chain.activity }
+    package var blockArrivals: [BlockArrival] { node.blockArrivals }
 
     /// The names of the capabilities that every chain has.
     public static var builtIn: [CapabilityName] {

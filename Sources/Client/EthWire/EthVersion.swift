@@ -1,7 +1,7 @@
-public import DevP2P
+package import DevP2P
 
 /// A version of the `eth` protocol.
-public enum EthVersion: UInt64, CaseIterable, Comparable, Sendable {
+package enum EthVersion: UInt64, CaseIterable, Comparable, Sendable {
     /// EIP-5793: announcements carry type and size. Spoken by older go-ethereum, besu and others.
     case eth68 = 68
     /// EIP-7642: Status and BlockRangeUpdate with the range of blocks, receipts without bloom.
@@ -14,27 +14,27 @@ public enum EthVersion: UInt64, CaseIterable, Comparable, Sendable {
     case eth72 = 72
 
     /// The version negotiated with a peer of the `eth` capability.
-    public init(of peer: Peer) { self = EthVersion(rawValue: peer.version) ?? .newest }
+    package init(of peer: Peer) { self = EthVersion(rawValue: peer.version) ?? .newest }
 
     /// The newest version implemented.
-    public static let newest = EthVersion.eth72
+    package static let newest = EthVersion.eth72
 
     /// The versions that a node offers, ascending.
     ///
     /// - Parameter withCells: whether the node can check blobs and compute their cells. Otherwise it couldn't serve the
     ///   versions that have them.
-    public static func offered(withCells: Bool = false) -> [EthVersion] {
+    package static func offered(withCells: Bool = false) -> [EthVersion] {
         allCases.filter { withCells || !$0.hasCells }
     }
 
     /// The number in Hello and Status, for example 69.
-    public var number: UInt64 { rawValue }
+    package var number: UInt64 { rawValue }
 
     /// The capability's name and version, as in Hello.
-    public var name: CapabilityName { CapabilityName("eth", version: number) }
+    package var name: CapabilityName { CapabilityName("eth", version: number) }
 
     /// The number of message ids that it reserves.
-    public var messageCount: UInt8 {
+    package var messageCount: UInt8 {
         switch self {
         case .eth68: 17
         case .eth69, .eth70: 18
@@ -44,32 +44,32 @@ public enum EthVersion: UInt64, CaseIterable, Comparable, Sendable {
     }
 
     /// The encoding of receipts in its Receipts message.
-    public var receiptForm: ReceiptForm { self < .eth69 ? .withBloom : .withoutBloom }
+    package var receiptForm: ReceiptForm { self < .eth69 ? .withBloom : .withoutBloom }
 
     /// Whether GetReceipts and Receipts can ask for and carry a part of a block's receipts.
-    public var hasPartialReceipts: Bool { self >= .eth70 }
+    package var hasPartialReceipts: Bool { self >= .eth70 }
 
     /// Whether there are messages for access lists.
-    public var hasAccessLists: Bool { self >= .eth71 }
+    package var hasAccessLists: Bool { self >= .eth71 }
 
     /// Whether blobs are announced and fetched as cells.
-    public var hasCells: Bool { self >= .eth72 }
+    package var hasCells: Bool { self >= .eth72 }
 
     /// Whether peers announce their block range in Status and BlockRangeUpdate. In eth/68 they announce their head with
     /// NewBlock and NewBlockHashes instead.
-    public var hasBlockRange: Bool { self >= .eth69 }
+    package var hasBlockRange: Bool { self >= .eth69 }
 
     /// The limits on messages received and not yet handled.
-    public static var limits: IngressLimits {
+    package static var limits: IngressLimits {
         IngressLimits(
             maxMessageBytes: EthLimits.maxMessageBytes, maxBufferedBytes: IngressLimits.standard.maxBufferedBytes,
             maxBufferedMessages: IngressLimits.standard.maxBufferedMessages)
     }
 
     /// The descriptor with which connections negotiate the version.
-    public var descriptor: CapabilityDescriptor {
+    package var descriptor: CapabilityDescriptor {
         CapabilityDescriptor(name: name, messageCount: messageCount, limits: Self.limits)
     }
 
-    public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
+    package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 }

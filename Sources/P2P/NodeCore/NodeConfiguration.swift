@@ -1,7 +1,7 @@
 public import Discovery
 public import EthCrypto
 public import NodeRecord
-public import PeerBook
+package import PeerBook
 public import Primitives
 public import Reach
 public import StarlingAdmission
@@ -62,7 +62,7 @@ public struct NodeConfiguration: Sendable {
     /// The maximum number of responses to peers that are built at the same time. Each takes a worker thread.
     package var maxServing = 4
     /// The peer scoring rules: the points for each offence and merit, and the score thresholds.
-    public var reputation = ReputationTable.standard
+    package var reputation = ReputationTable.standard
     /// The minimum proof of work of a peer's node id (`NodeID.work`); 0 on public networks.
     public var minNodeIDWork = 0
     /// The admission policy and this node's credential; nil admits every node.

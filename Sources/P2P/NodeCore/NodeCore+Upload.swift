@@ -5,7 +5,7 @@ import StarlingSockets
 // Sends messages and runs serving jobs within the upload limits.
 extension NodeCore {
     /// Upload statistics, including the traffic that the limits have delayed or dropped.
-    public var uploadStatus: UploadStatus { upload.status }
+    package var uploadStatus: UploadStatus { upload.status }
 
     /// Sends a message, or queues it until the upload limits allow it.
     mutating func send(_ message: OutboundMessage, to id: ConnectionID) {

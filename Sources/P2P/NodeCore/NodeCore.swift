@@ -5,7 +5,7 @@ import EthCrypto
 public import KeyValue
 import NodeLists
 import NodeRecord
-public import PeerBook
+package import PeerBook
 import Primitives
 import Reach
 public import SansIO
@@ -39,7 +39,7 @@ public struct NodeCore: Sendable {
     var peers: PeerBook
     var dialing: ApplicationDialing?
     /// The latest decisions of the peer book.
-    public internal(set) var journal = PeerJournal()
+    package internal(set) var journal = PeerJournal()
     /// If discovery is off, this only keeps the node's record.
     var discovery: NodeDiscovery
     var dns: DNSSources
@@ -104,7 +104,7 @@ public struct NodeCore: Sendable {
     package mutating func observeMessages(with observer: any MessageObserver) { hosts.observer = observer }
 
     /// The Hello of this node. It is complete once all capabilities are registered.
-    public var localHello: LocalHello { hosts.hello(configuration) }
+    package var localHello: LocalHello { hosts.hello(configuration) }
 
     var now: Instant { time.now }
     var isStopping: Bool { phase == .stopping }

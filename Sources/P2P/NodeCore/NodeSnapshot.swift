@@ -33,9 +33,9 @@ public struct NodeSnapshot: Sendable {
     /// Statistics for each source of dial candidates.
     public package(set) var sources: [PeerSource] = []
     /// Upload statistics, including the traffic that upload limits delayed or dropped.
-    public package(set) var upload = UploadStatus(limits: [])
+    package var upload = UploadStatus(limits: [])
     /// The most recent peer management decisions, and counts by reason.
-    public package(set) var journal = PeerJournal()
+    package var journal = PeerJournal()
     /// The node's reachability; nil if NAT traversal is disabled.
     package var reach: ReachStatus?
     /// The nodes that the admission policy refused most recently, the oldest first.

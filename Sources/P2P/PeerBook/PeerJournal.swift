@@ -1,36 +1,36 @@
 package import DevP2P
-public import SansIO
+package import SansIO
 
 /// A log of recent peer management decisions.
 ///
 /// A fixed number of each kind is kept, so that a flood of one kind doesn't hide another. Added candidates are only
 /// counted, since discovery adds dozens at a time.
-public struct PeerJournal: Sendable {
+package struct PeerJournal: Sendable {
     /// A decision and its time.
-    public struct Entry: Hashable, Sendable {
+    package struct Entry: Hashable, Sendable {
         /// The decision's sequence number, starting at 1. Entries that are no longer kept are counted too.
-        public let number: UInt64
+        package let number: UInt64
         /// When it was made.
-        public let at: Instant
+        package let at: Instant
         /// The decision.
-        public let event: PeerEvent
+        package let event: PeerEvent
         package var violation: OffenceDetail?
     }
 
     /// The key under which decisions are counted.
-    public struct Reason: Hashable, Comparable, Sendable {
+    package struct Reason: Hashable, Comparable, Sendable {
         /// The kind of decision.
-        public let kind: PeerEvent.Kind
+        package let kind: PeerEvent.Kind
         /// The reason as a token (`PeerEvent.label`).
-        public let label: String
+        package let label: String
 
-        public static func < (left: Self, right: Self) -> Bool {
+        package static func < (left: Self, right: Self) -> Bool {
             (left.kind.rawValue, left.label) < (right.kind.rawValue, right.label)
         }
     }
 
     /// The number of decisions of one kind that are kept.
-    public static let capacityPerKind = 128
+    package static let capacityPerKind = 128
 
     private var entries: [PeerEvent.Kind: [Entry]] = [:]
     private var counts: [Reason: UInt64] = [:]
@@ -41,17 +41,17 @@ public struct PeerJournal: Sendable {
     /// The number of decisions of a kind so far.
     ///
     /// - Complexity: O(n) in the number of reasons, some dozens.
-    public func count(of kind: PeerEvent.Kind) -> UInt64 {
+    package func count(of kind: PeerEvent.Kind) -> UInt64 {
         counts.reduce(0) { $1.key.kind == kind ? $0 &+ $1.value : $0 }
     }
 
     /// The number of decisions for each reason so far, ordered by reason.
-    public var countsByReason: [(reason: Reason, count: UInt64)] {
+    package var countsByReason: [(reason: Reason, count: UInt64)] {
         counts.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
     /// The newest decisions, at most `limit`, the newest last.
-    public func newest(_ limit: Int) -> [Entry] {
+    package func newest(_ limit: Int) -> [Entry] {
         let kept = PeerEvent.Kind.allCases.flatMap { (entries[$0] ?? []).suffix(Self.capacityPerKind) }
         return kept.sorted { $0.number < $1.number }.suffix(max(0, limit))
     }

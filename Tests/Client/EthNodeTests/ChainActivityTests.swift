@@ -1,6 +1,5 @@
 import Chain
 import EthCrypto
-import EthNode
 import EthWire
 import NodeCore
 import Primitives
@@ -8,6 +7,8 @@ import SansIO
 import StarlingTestKernel
 import Storage
 import Testing
+
+@testable import EthNode
 
 @Suite("What a node counts of its chain")
 struct ChainActivityTests {
@@ -64,4 +65,8 @@ struct ChainActivityTests {
         push(forge.blocks[0], &stage)
         #expect(stage.head == 1 && stage.node.ethNode.chainActivity.outOfTurnBlocks == 1)
     }
+}
+
+extension EthNode {
+    fileprivate var chainActivity: ChainActivity { chain.activity }
 }

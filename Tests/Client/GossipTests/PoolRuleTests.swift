@@ -149,3 +149,10 @@ import Testing
         #expect(rich.readyCount == 3)
     }
 }
+
+extension TransactionPool {
+    /// The hashes of the ready and the unchecked transactions in the order of arrival.
+    var readyHashes: [Hash32] {
+        (queues.values.flatMap(\.ready) + unchecked.transactions).sorted { $0.sequence < $1.sequence }.map(\.hash)
+    }
+}

@@ -37,3 +37,7 @@ struct UploadLimitTests {
         await second.stop()
     }
 }
+
+extension UploadStatus {
+    fileprivate var usedBytes: UInt64 { used.reduce(0) { $0 &+ $1.bytes } }
+}

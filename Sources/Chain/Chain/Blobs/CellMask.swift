@@ -1,34 +1,34 @@
-public import RLP
+package import RLP
 
 /// A subset of the 128 cells of an erasure-coded blob (EIP-7594), as used in eth/72 (EIP-8070).
 ///
 /// On the wire it has 16 bytes; cell `i` is bit `i % 8` of byte `i / 8`.
-public struct CellMask: Hashable, Sendable {
+package struct CellMask: Hashable, Sendable {
     private var bits: UInt128
 
     private init(bits: UInt128) { self.bits = bits }
 
     /// - Parameter indices: the cell indices. Those outside `0..<128` are ignored.
-    public init(_ indices: some Sequence<Int>) {
+    package init(_ indices: some Sequence<Int>) {
         bits = indices.reduce(0) { $0 | (0..<BlobSidecar.cellsPerBlob ~= $1 ? 1 << UInt128($1) : 0) }
     }
 
     /// No cells.
-    public static let none = CellMask(bits: 0)
+    package static let none = CellMask(bits: 0)
     /// All cells.
-    public static let all = CellMask(bits: .max)
+    package static let all = CellMask(bits: .max)
     /// The first half of the cells: the blob itself, cut into 64 parts.
-    public static let data = CellMask(bits: UInt128(UInt64.max))
+    package static let data = CellMask(bits: UInt128(UInt64.max))
 
     /// The number of cells.
-    public var count: Int { bits.nonzeroBitCount }
+    package var count: Int { bits.nonzeroBitCount }
     /// Whether there are no cells.
-    public var isEmpty: Bool { bits == 0 }
+    package var isEmpty: Bool { bits == 0 }
     /// The indices of the cells, ascending.
-    public var indices: [Int] { (0..<BlobSidecar.cellsPerBlob).filter { bits >> UInt128($0) & 1 == 1 } }
+    package var indices: [Int] { (0..<BlobSidecar.cellsPerBlob).filter { bits >> UInt128($0) & 1 == 1 } }
 
     /// Whether `other` has all of these cells.
-    public func isSubset(of other: CellMask) -> Bool { bits & ~other.bits == 0 }
+    package func isSubset(of other: CellMask) -> Bool { bits & ~other.bits == 0 }
 
     package func union(_ other: CellMask) -> CellMask { CellMask(bits: bits | other.bits) }
 
@@ -38,11 +38,11 @@ public struct CellMask: Hashable, Sendable {
 extension CellMask: RLPEncodable, RLPDecodable {
     static let byteCount = 16
 
-    public func encode(to writer: inout RLPWriter) {
+    package func encode(to writer: inout RLPWriter) {
         writer.write((0..<Self.byteCount).map { UInt8(truncatingIfNeeded: bits >> UInt128(8 * $0)) })
     }
 
-    public init(from reader: inout RLPReader) throws(RLPError) {
+    package init(from reader: inout RLPReader) throws(RLPError) {
         let bytes = try reader.readBytes()
         guard bytes.count == Self.byteCount else { throw .wrongLength(expected: Self.byteCount, found: bytes.count) }
         bits = bytes.reversed().reduce(0) { $0 << 8 | UInt128($1) }

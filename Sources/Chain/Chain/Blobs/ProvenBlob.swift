@@ -1,11 +1,11 @@
 import Curves
 
 /// A blob of a sidecar with its proofs.
-public struct ProvenBlob: Sendable {
+package struct ProvenBlob: Sendable {
     /// 131,072 bytes.
-    public let blob: ArraySlice<UInt8>
+    package let blob: ArraySlice<UInt8>
     /// KZG proofs of 48 bytes: one for the blob in version 0, one for each of its 128 cells in version 1.
-    public let proofs: ArraySlice<ArraySlice<UInt8>>
+    package let proofs: ArraySlice<ArraySlice<UInt8>>
     /// Its KZG commitment; empty if the sidecar lacks it.
     package let commitment: ArraySlice<UInt8>
 }
@@ -21,7 +21,7 @@ extension ProvenBlob {
 
 extension BlobSidecar {
     /// A blob with its proofs; nil if the sidecar lacks one of them.
-    public func provenBlob(_ index: Int) -> ProvenBlob? {
+    package func provenBlob(_ index: Int) -> ProvenBlob? {
         let count = Self.proofCount(version: version, blobs: 1)
         guard blobs.indices.contains(index), (index + 1) * count <= proofs.count else { return nil }
         return ProvenBlob(

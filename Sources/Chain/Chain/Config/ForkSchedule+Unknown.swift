@@ -10,7 +10,7 @@ extension ForkSchedule {
     ///   - number: the number of this node's head.
     ///   - time: the time of this node's head.
     ///   - unixTime: the current time, in seconds since the Unix epoch.
-    public func unknownFork(in remote: ForkID, number: UInt64, time: UInt64, unixTime: UInt64) -> UInt64? {
+    package func unknownFork(in remote: ForkID, number: UInt64, time: UInt64, unixTime: UInt64) -> UInt64? {
         let own = forkID(number: number, time: time)
         let sums = forkIDs.map(\.forkID.hash)
         if sums.drop(while: { $0 != own.hash }).contains(remote.hash) {

@@ -1,7 +1,7 @@
-public import Primitives
+package import Primitives
 
 /// The result of comparing a remote node's fork id with ours (EIP-2124, "Validation rules").
-public enum ForkCompatibility: Hashable, Sendable {
+package enum ForkCompatibility: Hashable, Sendable {
     /// The same chain, as far as both nodes know.
     case compatible
     /// The remote node doesn't know a fork that our chain has passed.
@@ -11,9 +11,9 @@ public enum ForkCompatibility: Hashable, Sendable {
 }
 
 /// A chain's forks in order, and its fork ids (EIP-2124, EIP-6122).
-public struct ForkSchedule: Hashable, Sendable {
+package struct ForkSchedule: Hashable, Sendable {
     /// Block numbers, then times in seconds since the Unix epoch, each ascending; without forks active at genesis.
-    public let forks: [UInt64]
+    package let forks: [UInt64]
     private let blockForkCount: Int
     /// `sums[i]` is the fork hash of a head that has passed i forks; its count is `forks.count + 1`.
     private let sums: [UInt32]
@@ -24,7 +24,7 @@ public struct ForkSchedule: Hashable, Sendable {
     /// The schedule of a chain.
     ///
     /// - Parameter genesisTime: the timestamp of the genesis block, in seconds since the Unix epoch.
-    public init(config: ChainConfig, genesisHash: Hash32, genesisTime: UInt64) {
+    package init(config: ChainConfig, genesisHash: Hash32, genesisTime: UInt64) {
         func collect(_ fields: [ChainConfig.ForkField], after start: UInt64) -> [UInt64] {
             Set(fields.compactMap { config[keyPath: $0.path] }.filter { $0 > start }).sorted()
         }
@@ -40,13 +40,13 @@ public struct ForkSchedule: Hashable, Sendable {
     }
 
     /// The fork id at a head with this number and time.
-    public func forkID(number: UInt64, time: UInt64) -> ForkID {
+    package func forkID(number: UInt64, time: UInt64) -> ForkID {
         let index = passed(number: number, time: time)
         return ForkID(hash: sums[index], next: index < forks.count ? forks[index] : 0)
     }
 
     /// Compares a remote node's fork id with ours at a head with this number and time.
-    public func validate(remote: ForkID, number: UInt64, time: UInt64) -> ForkCompatibility {
+    package func validate(remote: ForkID, number: UInt64, time: UInt64) -> ForkCompatibility {
         let index = passed(number: number, time: time)
         if sums[index] == remote.hash {
             // The same forks so far. If our head has passed the remote's next fork, we don't know that fork.
@@ -65,7 +65,7 @@ public struct ForkSchedule: Hashable, Sendable {
 
     /// The fork ids from genesis to the last known fork, each with the block number and time at which it begins. A
     /// timestamp fork has the number of the last block-number fork.
-    public var forkIDs: [(number: UInt64, time: UInt64, forkID: ForkID)] {
+    package var forkIDs: [(number: UInt64, time: UInt64, forkID: ForkID)] {
         let lastBlockFork = blockForkCount > 0 ? forks[blockForkCount - 1] : 0
         return (0...forks.count).map { index in
             let byTime = index > blockForkCount

@@ -7,7 +7,7 @@ import RLP
 // return nil if the block is unknown.
 extension ChainStore {
     /// The header's RLP.
-    public func encodedHeader(_ hash: Hash32) throws(StorageError) -> [UInt8]? {
+    package func encodedHeader(_ hash: Hash32) throws(StorageError) -> [UInt8]? {
         guard let number = try number(of: hash) else { return nil }
         return try encodedHeader(of: BlockID(number: number, hash: hash))
     }
@@ -18,13 +18,13 @@ extension ChainStore {
     }
 
     /// The body's RLP, as in the BlockBodies message.
-    public func encodedBody(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.bodies, hash) }
+    package func encodedBody(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.bodies, hash) }
 
     /// The RLP list of the block's receipts without blooms, as in the Receipts message of eth/69.
-    public func encodedReceipts(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.receipts, hash) }
+    package func encodedReceipts(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.receipts, hash) }
 
     /// The block's access list (EIP-7928).
-    public func encodedAccessList(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.accessLists, hash) }
+    package func encodedAccessList(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.accessLists, hash) }
 
     package func encodedAccessList(of block: BlockID) throws(StorageError) -> [UInt8]? {
         try store.get(Schema.blockKey(block.number, block.hash), in: .accessLists)
@@ -32,7 +32,7 @@ extension ChainStore {
 
     /// The first block that may lack its record in `column` (bodies, receipts or access lists). It tracks the download
     /// of blocks that aren't executed.
-    public func firstMissing(in column: Column) throws(StorageError) -> UInt64 {
+    package func firstMissing(in column: Column) throws(StorageError) -> UInt64 {
         let key = Array(column.name.utf8)
         guard let bytes = try store.get(key, in: .metadata) else { return 1 }
         guard let number = Schema.number(bytes) else { throw .malformedRecord(.metadata, key: key, .invalidValue) }

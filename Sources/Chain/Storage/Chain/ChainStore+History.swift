@@ -13,7 +13,7 @@ extension ChainStore {
     /// - Parameter limit: the maximum number of heights per call. Repeat the call until it returns `end`.
     /// - Returns: the number of the first block that keeps its history.
     /// - Complexity: reads each pruned body, to remove its transactions from the index.
-    public func dropHistory(below end: UInt64, limit: UInt64) throws(StorageError) -> UInt64 {
+    package func dropHistory(below end: UInt64, limit: UInt64) throws(StorageError) -> UInt64 {
         let start = max(1, try historyStart())
         guard start < end else { return start }
         // Skip the blocks whose history was never downloaded.

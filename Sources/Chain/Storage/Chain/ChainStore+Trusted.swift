@@ -8,7 +8,7 @@ import RLP
 extension ChainStore {
     /// The hash of the block with this number on the trusted chain; nil if it isn't known, or if the block has joined the
     /// local chain.
-    public func trustedHash(_ number: UInt64) throws(StorageError) -> Hash32? { try store.trustedHash(number) }
+    package func trustedHash(_ number: UInt64) throws(StorageError) -> Hash32? { try store.trustedHash(number) }
 
     /// The header of a block, which needn't be in the local chain.
     public func header(number: UInt64, hash: Hash32) throws(StorageError) -> Header? {
@@ -30,12 +30,12 @@ extension ChainStore {
     }
 
     /// Whether a block, which needn't be in the local chain, has a record in a column.
-    public func hasRecord(in column: Column, number: UInt64, hash: Hash32) throws(StorageError) -> Bool {
+    package func hasRecord(in column: Column, number: UInt64, hash: Hash32) throws(StorageError) -> Bool {
         try store.get(Schema.blockKey(number, hash), in: column) != nil
     }
 
     /// The hashes of the trusted chain from `number` on, without gaps, in one scan.
-    public func trustedHashes(from number: UInt64, limit: Int) throws(StorageError) -> [Hash32] {
+    package func trustedHashes(from number: UInt64, limit: Int) throws(StorageError) -> [Hash32] {
         try store.consecutiveHashes(in: .trusted, from: number, limit: limit)
     }
 }

@@ -29,16 +29,16 @@ extension Column {
     /// Storage slots by the hashes of account and slot.
     public static let slots = Column("slots").cached()
     /// Nodes of the account trie and of the storage tries by their paths.
-    public static let trieNodes = Column("trie_nodes").cached().sorted(withinPrefixOf: 1)
+    package static let trieNodes = Column("trie_nodes").cached().sorted(withinPrefixOf: 1)
     /// The blocks whose states are kept.
-    public static let states = Column("states").cached()
+    package static let states = Column("states").cached()
     /// The state history: each block's state diff. It is pruned by range, with 9-byte bounds: a table and a window.
-    public static let stateHistory = Column("state_history", isCompressible: true, isOnlyScanned: true)
+    package static let stateHistory = Column("state_history", isCompressible: true, isOnlyScanned: true)
         .sorted(withinPrefixOf: 10)
     /// The parts of the state that snap sync still has to download (`MissingPart`).
-    public static let missingState = Column("missing_state", isOnlyScanned: true)
+    package static let missingState = Column("missing_state", isOnlyScanned: true)
     /// Downloaded accounts, slots and trie nodes that aren't loaded into their tables yet.
-    public static let stagedState = Column("staged_state", isOnlyScanned: true)
+    package static let stagedState = Column("staged_state", isOnlyScanned: true)
     /// The tables of a downloaded state while an older state is still in use (`IncomingState`).
     package static let incomingState: Column = Column("incoming_state")
     /// Hashes of the trusted chain by number, on chains whose seals this node can't check, until they are canonical.

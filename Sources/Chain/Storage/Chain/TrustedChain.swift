@@ -1,4 +1,4 @@
-public import Chain
+package import Chain
 public import KeyValue
 public import Primitives
 import RLP
@@ -7,45 +7,45 @@ import RLP
 ///
 /// A trusted block is one that the node accepts without verifying its seal: a checkpoint, a consensus client's head, or
 /// the head of most peers. With its ancestors, it forms the *trusted chain*.
-public struct TrustedChain: Hashable, Sendable {
+package struct TrustedChain: Hashable, Sendable {
     /// A run of consecutive headers, linked by their parent hashes.
-    public struct Segment: Hashable, Sendable {
+    package struct Segment: Hashable, Sendable {
         /// The highest block, whose hash authenticates all others.
-        public var top: BlockID
+        package var top: BlockID
         /// The number of the lowest header; one more than that of `top` if the local chain has the top itself.
-        public var low: UInt64
+        package var low: UInt64
         /// The hash of the block below `low`.
-        public var next: Hash32
+        package var next: Hash32
         /// Whether the local chain has the block below `low`.
-        public var isJoined: Bool
+        package var isJoined: Bool
 
-        public init(top: BlockID, low: UInt64, next: Hash32, isJoined: Bool = false) {
+        package init(top: BlockID, low: UInt64, next: Hash32, isJoined: Bool = false) {
             (self.top, self.low, self.next, self.isJoined) = (top, low, next, isJoined)
         }
 
         /// The numbers of its headers.
-        public var numbers: Range<UInt64> { low..<max(low, top.number + 1) }
+        package var numbers: Range<UInt64> { low..<max(low, top.number + 1) }
     }
 
     /// The segments, highest first, with gaps between them. Each new trusted block starts a segment, which grows
     /// downwards until it meets the next one or the local chain. Only the last segment can be joined.
-    public var segments: [Segment] = []
+    package var segments: [Segment] = []
 
     /// The segment that leads from the local chain to a trusted block; nil if none does yet.
-    public var joined: Segment? { segments.last.flatMap { $0.isJoined ? $0 : nil } }
+    package var joined: Segment? { segments.last.flatMap { $0.isJoined ? $0 : nil } }
 
     /// The newest trusted block whose chain is known down to the local one; nil if there is none yet.
-    public var head: BlockID? { joined?.top }
+    package var head: BlockID? { joined?.top }
 
     /// The segment that still needs headers; nil if none does.
-    public var unfinished: Segment? { segments.first.flatMap { $0.isJoined ? nil : $0 } }
+    package var unfinished: Segment? { segments.first.flatMap { $0.isJoined ? nil : $0 } }
 
-    public init() {}
+    package init() {}
 }
 
 extension ChainStore {
     /// Reads the segments of the trusted chain.
-    public func trustedChain() throws(StorageError) -> TrustedChain {
+    package func trustedChain() throws(StorageError) -> TrustedChain {
         var chain = TrustedChain()
         guard let bytes = try store.get(Schema.trustedKey, in: .metadata) else { return chain }
         do throws(RLPError) {
@@ -68,7 +68,7 @@ extension ChainStore {
 
 extension WriteBatch {
     /// Writes the segments of the trusted chain.
-    public mutating func put(_ chain: TrustedChain) {
+    package mutating func put(_ chain: TrustedChain) {
         var writer = RLPWriter()
         writer.list { list in
             for segment in chain.segments {

@@ -38,7 +38,7 @@ extension ChainStore {
     ///
     /// - Throws: `notKept`.
     /// - Complexity: O(records changed by the blocks between the head and this one).
-    public func moveState(to block: BlockID, in batch: inout WriteBatch) throws(StateError) {
+    package func moveState(to block: BlockID, in batch: inout WriteBatch) throws(StateError) {
         guard let head = try inStorage({ () throws(StorageError) in try stateHead() }) else {
             throw .notKept(block.hash)
         }
@@ -47,7 +47,7 @@ extension ChainStore {
 
     /// Whether a block's state is stored, or was until it was pruned. If so, the block is known to produce the state
     /// root in its header.
-    public func hasReachedState(after hash: Hash32) throws(StorageError) -> Bool {
+    package func hasReachedState(after hash: Hash32) throws(StorageError) -> Bool {
         guard let head = try stateHead(), let number = try number(of: hash) else { return false }
         guard number < head.rowsFrom else {
             return try StateRecord(of: BlockID(number: number, hash: hash), in: store) != nil

@@ -1,14 +1,14 @@
 import Chain
 import EthCrypto
 package import KeyValue
-public import Primitives
+package import Primitives
 
 extension ChainStore {
     /// The size at which a batch of corrected accounts is written.
     private static let maxBatchBytes = 4 << 20
 
     /// The hash of the account trie's stored root node; nil if there is none, as with fewer than two accounts.
-    public func trieRoot() throws(StateError) -> Hash32? {
+    package func trieRoot() throws(StateError) -> Hash32? {
         try inStorage { () throws(StorageError) in
             try store.get(Schema.nodeKey(.zero, []), in: .trieNodes).map { Keccak256.hash($0) }
         }
@@ -21,7 +21,7 @@ extension ChainStore {
     ///   returns whether to continue.
     /// - Returns: the root of the state; nil if `progress` has stopped it. The caller compares it with a header, and then calls
     ///   `WriteBatch.finishState(after:root:)`.
-    public func buildTries(
+    package func buildTries(
         _ progress: (_ counts: StateCounts, _ hash: Hash32) -> Bool = { _, _ in true }
     ) throws(StateError) -> Hash32? {
         var scan = StateScan()
@@ -29,7 +29,7 @@ extension ChainStore {
     }
 
     /// Like `buildTries(_:)`, but resumable: after `progress` stops it, the next call with the same `scan` continues.
-    public func buildTries(
+    package func buildTries(
         _ scan: inout StateScan, _ progress: (_ counts: StateCounts, _ hash: Hash32) -> Bool
     ) throws(StateError) -> Hash32? {
         if scan.isAtStart { try inStorage { () throws(StorageError) in try removeTries() } }
@@ -88,7 +88,7 @@ extension ChainStore {
     /// - Parameter progress: as for `buildTries`.
     /// - Returns: the numbers of accounts, slots and nodes; nil if `progress` stopped it.
     /// - Throws: `notKept` if there is no state; `storage(.damaged)` with the first difference.
-    public func verifyState(
+    package func verifyState(
         _ progress: (_ counts: StateCounts, _ hash: Hash32) -> Bool = { _, _ in true }
     ) throws(StateError) -> StateCounts? {
         let store = try inStorage { () throws(StorageError) in try self.store.snapshot() }

@@ -1,34 +1,34 @@
-public import Primitives
+package import Primitives
 
 /// An inclusive range of account hashes or slot hashes.
-public struct HashRange: Hashable, Sendable {
+package struct HashRange: Hashable, Sendable {
     /// The lowest hash.
-    public var first: Hash32
+    package var first: Hash32
     /// The highest hash.
-    public var last: Hash32
+    package var last: Hash32
 
     /// Nil if `last` is below `first`.
-    public init?(_ first: Hash32, _ last: Hash32) {
+    package init?(_ first: Hash32, _ last: Hash32) {
         guard first <= last else { return nil }
         (self.first, self.last) = (first, last)
     }
 
     /// All hashes.
-    public static let all = HashRange(unchecked: .zero, UInt256.max.bigEndian)
+    package static let all = HashRange(unchecked: .zero, UInt256.max.bigEndian)
 
     private init(unchecked first: Hash32, _ last: Hash32) { (self.first, self.last) = (first, last) }
 
     /// Whether a hash lies in the range.
-    public func contains(_ hash: Hash32) -> Bool { first <= hash && hash <= last }
+    package func contains(_ hash: Hash32) -> Bool { first <= hash && hash <= last }
 
     /// The part after a hash; nil if there is none.
-    public func after(_ hash: Hash32) -> HashRange? {
+    package func after(_ hash: Hash32) -> HashRange? {
         guard let next = UInt256(bigEndian: hash).adding(.one)?.bigEndian else { return nil }
         return HashRange(max(first, next), last)
     }
 
     /// Splits the range into at most `count` consecutive parts of about equal size.
-    public func split(into count: Int) -> [HashRange] {
+    package func split(into count: Int) -> [HashRange] {
         let (low, high) = (UInt256(bigEndian: first), UInt256(bigEndian: last))
         guard count > 1, let size = (high &- low).dividedBy(UInt256(UInt64(count)))?.quotient, !size.isZero else {
             return [self]
@@ -44,5 +44,5 @@ public struct HashRange: Hashable, Sendable {
     }
 
     /// The fraction of the hash space that the range covers, from 0 to 1.
-    public var share: Double { Double(last.prefix64 - first.prefix64) / Double(UInt64.max) }
+    package var share: Double { Double(last.prefix64 - first.prefix64) / Double(UInt64.max) }
 }

@@ -1,13 +1,13 @@
-public import Chain
-public import KeyValue
-public import Primitives
+package import Chain
+package import KeyValue
+package import Primitives
 import RLP
 
 /// A part of the state that snap sync still has to download.
 ///
 /// The parts are stored in `missing_state`. One batch stages a response's data, removes the part that it fills, and
 /// adds the parts that it reveals. After a restart, a sync therefore resumes from its last stored response.
-public enum MissingPart: Hashable, Sendable {
+package enum MissingPart: Hashable, Sendable {
     /// Accounts whose hashes lie in this range.
     case accounts(HashRange)
     case slots(MissingSlots)
@@ -19,22 +19,22 @@ public enum MissingPart: Hashable, Sendable {
 }
 
 /// Slots of one account that are missing.
-public struct MissingSlots: Hashable, Sendable {
+package struct MissingSlots: Hashable, Sendable {
     /// The hash of the account's address.
-    public let account: Hash32
+    package let account: Hash32
     /// The account's storage root in `state`.
-    public private(set) var root: Hash32
+    package private(set) var root: Hash32
     /// The state root at which the account was downloaded. Its storage may differ in other states.
-    public private(set) var state: Hash32
+    package private(set) var state: Hash32
     /// The hashes of the slots.
-    public var range: HashRange
+    package var range: HashRange
 
-    public init(of account: Hash32, root: Hash32, in state: Hash32, _ range: HashRange = .all) {
+    package init(of account: Hash32, root: Hash32, in state: Hash32, _ range: HashRange = .all) {
         (self.account, self.root, self.state, self.range) = (account, root, state, range)
     }
 
     /// Returns the same range of slots, for the account's storage root in another state.
-    public func moved(to root: Hash32, in state: Hash32) -> MissingSlots {
+    package func moved(to root: Hash32, in state: Hash32) -> MissingSlots {
         MissingSlots(of: account, root: root, in: state, range)
     }
 }
@@ -78,18 +78,18 @@ extension MissingPart {
 
 extension WriteBatch {
     /// Adds a part that is to be fetched. It replaces any part that begins at the same hash.
-    public mutating func put(_ part: MissingPart) {
+    package mutating func put(_ part: MissingPart) {
         let (key, value) = part.record
         put(.missingState, key, value)
     }
 
     /// Removes a part that was fetched.
-    public mutating func delete(_ part: MissingPart) { delete(.missingState, part.record.key) }
+    package mutating func delete(_ part: MissingPart) { delete(.missingState, part.record.key) }
 }
 
 extension ChainStore {
     /// The parts of the state that are missing: accounts, slots, codes, then changes.
-    public func missingParts() throws(StorageError) -> [MissingPart] {
+    package func missingParts() throws(StorageError) -> [MissingPart] {
         var parts: [MissingPart] = []
         try store.visit(.missingState, from: []) { (key, value) throws(StorageError) in
             guard let part = MissingPart(Array(key), Array(value)) else {

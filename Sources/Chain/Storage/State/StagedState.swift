@@ -41,7 +41,7 @@ extension WriteBatch {
     ///
     /// - Parameter owner: zero for accounts, else the account whose slots they are.
     /// - Returns: the size of the nodes in bytes, without those on the edges.
-    public mutating func stage(_ nodes: [StateNode], of owner: Hash32, in range: HashRange) -> Int {
+    package mutating func stage(_ nodes: [StateNode], of owner: Hash32, in range: HashRange) -> Int {
         stage(PackedEntries(nodes.lazy.map { ($0.path, $0.encoding) }), of: owner, in: range)
     }
 
@@ -82,12 +82,12 @@ extension WriteBatch {
 
 extension ChainStore {
     /// Compacts the state tables after a deletion, so that files loaded next go straight to the bottom level.
-    public func compactState() throws(StorageError) {
+    package func compactState() throws(StorageError) {
         for column in Self.stateColumns { try store.compact(column) }
     }
 
     /// Moves the staged records into the tables. More may be staged meanwhile.
-    public func loadStagedState() throws(StorageError) {
+    package func loadStagedState() throws(StorageError) {
         // Loaded files are durable, so the download's progress must be too. This no-op write syncs the log.
         var mark = WriteBatch()
         mark.delete(.stagedState, [])
@@ -116,7 +116,7 @@ extension ChainStore {
     /// Moves all remaining staged records into the tables, once all accounts and slots are downloaded.
     ///
     /// - Parameter keepsNodes: whether the staged trie nodes all belong to one state. Otherwise they are dropped.
-    public func loadLastStagedState(keepsNodes: Bool) throws(StorageError) {
+    package func loadLastStagedState(keepsNodes: Bool) throws(StorageError) {
         if !keepsNodes {
             var batch = WriteBatch()
             batch.delete(.stagedState, from: [StagedKind.nodes.rawValue], to: [StagedKind.newerAccount.rawValue])

@@ -1,23 +1,23 @@
-public import Chain
-public import KeyValue
+package import Chain
+package import KeyValue
 import Primitives
 import RLP
 
 /// The block whose state the state tables hold, and how far back the state history reaches.
-public struct StateHead: Hashable, Sendable {
+package struct StateHead: Hashable, Sendable {
     /// The block.
-    public internal(set) var block: BlockID
+    package internal(set) var block: BlockID
     /// The number of the oldest block whose tries are kept, so that its state can be proved.
-    public internal(set) var triesFrom: UInt64
+    package internal(set) var triesFrom: UInt64
     /// The number of the oldest block whose accounts and slots (*rows*, as opposed to trie nodes) are kept.
-    public internal(set) var rowsFrom: UInt64
+    package internal(set) var rowsFrom: UInt64
 
     /// The number of blocks before the head whose states are kept with their tries. go-ethereum serves as many to snap
     /// sync.
-    public static let triesKept: UInt64 = 128
+    package static let triesKept: UInt64 = 128
     /// The default number of blocks before the head whose accounts and slots are kept. It is also the maximum reorg
     /// depth, and so limits how long a network partition can last and still heal: 11 hours with 5-second blocks.
-    public static let rowsKept: UInt64 = 8_192
+    package static let rowsKept: UInt64 = 8_192
 
     /// Creates a state head without history.
     init(from block: BlockID) {
@@ -97,12 +97,12 @@ public struct StateHead: Hashable, Sendable {
 
 extension ChainStore {
     /// Reads the state head; nil if there is no state.
-    public func stateHead() throws(StorageError) -> StateHead? { try StateHead(store) }
+    package func stateHead() throws(StorageError) -> StateHead? { try StateHead(store) }
 
     /// Removes the states of old blocks. Up to 63 more are kept, since whole windows are removed.
     ///
     /// - Parameter count: the number of blocks before the state head whose states are kept.
-    public func pruneStates(keeping count: UInt64) throws(StorageError) {
+    package func pruneStates(keeping count: UInt64) throws(StorageError) {
         guard var head = try stateHead() else { return }
         var batch = WriteBatch()
         head.prune(tries: min(count, StateHead.triesKept), rows: count, before: try head.base(in: store).number, &batch)

@@ -1,24 +1,24 @@
 import Chain
 import KeyValue
-public import Primitives
+package import Primitives
 import RLP
 import Trie
 
 /// The numbers of accounts, slots and trie nodes in a state.
-public struct StateCounts: Hashable, Sendable {
+package struct StateCounts: Hashable, Sendable {
     /// The number of accounts.
-    public internal(set) var accounts = 0
+    package internal(set) var accounts = 0
     /// The number of storage slots that aren't 0.
-    public internal(set) var slots = 0
+    package internal(set) var slots = 0
     /// The number of branches and extensions of all tries.
-    public internal(set) var nodes = 0
+    package internal(set) var nodes = 0
 
     /// The number of accounts and slots.
     package var entries: Int { accounts + slots }
 }
 
 /// A position in a pass over all accounts and slots of a state, with the unfinished parts of their tries.
-public struct StateScan: Sendable {
+package struct StateScan: Sendable {
     /// Receives finished nodes, and the corrected version of an account whose storage root is wrong.
     typealias Receiver = (_ nodes: [StateNode], _ corrected: (Account, Hash32)?) throws(StorageError) -> Void
     typealias Progress = (StateCounts, Hash32) -> Bool
@@ -28,9 +28,9 @@ public struct StateScan: Sendable {
 
     private var builder: StateTrieBuilder = StateTrieBuilder()
     /// The counts so far.
-    public private(set) var counts: StateCounts = StateCounts()
+    package private(set) var counts: StateCounts = StateCounts()
     /// The account hash at which the scan resumes.
-    public private(set) var next: Hash32 = .zero
+    package private(set) var next: Hash32 = .zero
     /// The next slot of that account, if the scan has stopped inside its storage.
     private var nextSlot: Hash32 = .zero
     /// The lowest hash at which an account may still have slots; nil if no slots remain.
@@ -38,7 +38,7 @@ public struct StateScan: Sendable {
     /// The key ranges of slots that belong to no account.
     var orphans: [(from: [UInt8], to: [UInt8]?)] = []
 
-    public init() {}
+    package init() {}
 
     package var isAtStart: Bool { counts == StateCounts() }
 

@@ -1,19 +1,19 @@
 package import Chain
-public import Primitives
+package import Primitives
 import RLP
 package import Trie
 
 /// A branch or an extension of a state's tries.
-public struct StateNode: Hashable, Sendable {
+package struct StateNode: Hashable, Sendable {
     /// Zero for the account trie, else the hash of the account whose storage trie the node is in.
-    public let owner: Hash32
+    package let owner: Hash32
     /// The nibbles above the node.
-    public let path: [UInt8]
+    package let path: [UInt8]
     /// The node's RLP.
-    public let encoding: [UInt8]
+    package let encoding: [UInt8]
 
     /// Creates a node, for example from a range proof.
-    public init(owner: Hash32, path: [UInt8], encoding: [UInt8]) {
+    package init(owner: Hash32, path: [UInt8], encoding: [UInt8]) {
         (self.owner, self.path, self.encoding) = (owner, path, encoding)
     }
 }

@@ -15,7 +15,7 @@ public import Primitives
 // Snap sync can keep an old state meanwhile: see `IncomingState` and `applyRepairStep`.
 extension WriteBatch {
     /// Removes the state, its history, and the progress of loading. Contract code is kept.
-    public mutating func deleteState() {
+    package mutating func deleteState() {
         for column in ChainStore.stateColumns { delete(column, from: [], to: nil) }
         delete(.metadata, Schema.stateKey)
         endLoading()
@@ -44,7 +44,7 @@ extension WriteBatch {
     }
 
     /// Adds branches and extensions of the tries.
-    public mutating func put(_ nodes: [StateNode]) {
+    package mutating func put(_ nodes: [StateNode]) {
         for node in nodes { put(.trieNodes, Schema.nodeKey(node.owner, node.path), node.encoding) }
     }
 
@@ -54,7 +54,7 @@ extension WriteBatch {
     /// Marks the tables as holding the complete state after a block, without any history.
     ///
     /// - Parameter root: the root of the state, which the caller has checked against the block's header.
-    public mutating func finishState(after block: BlockID, root: Hash32) {
+    package mutating func finishState(after block: BlockID, root: Hash32) {
         endLoading()
         put(state: root, after: block, parent: .zero)
         var head = StateHead(from: block)
@@ -68,7 +68,7 @@ extension ChainStore {
     /// - Parameters:
     ///   - diff: the changes, committed by the `StateTries` of the state head.
     ///   - block: the block whose state results.
-    public func replaceState(by diff: StateDiff, after block: BlockID, in batch: inout WriteBatch) {
+    package func replaceState(by diff: StateDiff, after block: BlockID, in batch: inout WriteBatch) {
         for column in [Column.states, .stateHistory] { batch.delete(column, from: [], to: nil) }
         for (hash, code) in diff.codes { batch.put(code: code, hash: hash) }
         for row in diff.rows + (diff.nodes ?? []) { batch.set(row.key, to: row.new) }
@@ -97,7 +97,7 @@ extension ChainStore {
     }
 
     /// The value of `WriteBatch.put(stateProgress:)`; nil if no state is being loaded.
-    public func stateProgress() throws(StorageError) -> [UInt8]? {
+    package func stateProgress() throws(StorageError) -> [UInt8]? {
         try store.get(Schema.stateProgressKey, in: .metadata)
     }
 }

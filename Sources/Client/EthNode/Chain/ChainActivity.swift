@@ -6,23 +6,23 @@ import SansIO
 import Storage
 
 /// Statistics of a chain since its node started, for metrics.
-public struct ChainActivity: Hashable, Sendable {
+package struct ChainActivity: Hashable, Sendable {
     /// The number of reorganizations.
-    public var reorganisations: UInt64 = 0
+    package var reorganisations: UInt64 = 0
     /// The number of blocks that left the canonical chain by reorganizations.
-    public var undoneBlocks: UInt64 = 0
+    package var undoneBlocks: UInt64 = 0
     /// The largest number of blocks that left the canonical chain by a single reorganization.
-    public var deepestReorganisation = 0
+    package var deepestReorganisation = 0
     /// The number of new blocks in the store, on all branches, including those sealed by this node.
-    public var importedBlocks: UInt64 = 0
+    package var importedBlocks: UInt64 = 0
     /// The number of imported blocks that were produced out of turn. Each is a missed slot.
-    public var outOfTurnBlocks: UInt64 = 0
+    package var outOfTurnBlocks: UInt64 = 0
     /// The delay from the header's timestamp to the end of the import, for blocks that peers have pushed.
-    public var delaySinceTimestamp = DelayHistogram()
+    package var delaySinceTimestamp = DelayHistogram()
     /// The delay from the first announcement or arrival to the end of the import, for blocks that peers have pushed.
-    public var delaySinceHeard = DelayHistogram()
+    package var delaySinceHeard = DelayHistogram()
 
-    public init() {}
+    package init() {}
 
     mutating func record(_ work: ChainQueue.Work, _ result: ChainJobResult, _ node: ChainContext) {
         let new = result.outcome.imported.dropFirst(result.outcome.knownCount)

@@ -1,7 +1,7 @@
 /// A histogram of delays.
-public struct DelayHistogram: Hashable, Sendable {
+package struct DelayHistogram: Hashable, Sendable {
     /// The default upper bounds of the buckets.
-    public static let bounds: [Duration] = [
+    package static let bounds: [Duration] = [
         .milliseconds(50), .milliseconds(100), .milliseconds(250), .milliseconds(500), .seconds(1), .milliseconds(2500),
         .seconds(5), .seconds(10), .seconds(30),
     ]
@@ -9,13 +9,13 @@ public struct DelayHistogram: Hashable, Sendable {
     /// The upper bounds of the buckets, in ascending order.
     package let bounds: [Duration]
     /// The number of delays in each bucket: above the previous bound, and up to its own. The counts aren't cumulative.
-    public private(set) var counts: [UInt64]
+    package private(set) var counts: [UInt64]
     /// The number of all delays, including those above the last bound.
-    public private(set) var count: UInt64 = 0
+    package private(set) var count: UInt64 = 0
     /// The sum of all delays.
-    public private(set) var sum = Duration.zero
+    package private(set) var sum = Duration.zero
 
-    public init() { self.init(bounds: Self.bounds) }
+    package init() { self.init(bounds: Self.bounds) }
 
     package init(bounds: [Duration]) {
         self.bounds = bounds
@@ -23,7 +23,7 @@ public struct DelayHistogram: Hashable, Sendable {
     }
 
     /// Adds a delay. A negative one, caused by clock skew, counts as zero.
-    public mutating func note(_ delay: Duration) {
+    package mutating func note(_ delay: Duration) {
         let delay = max(.zero, delay)
         count += 1
         sum += delay

@@ -1,12 +1,12 @@
 import Chain
-public import Consensus
+package import Consensus
 import Gossip
 import KeyValue
 package import NodeCore
 import NodeRecord
-public import Primitives
+package import Primitives
 import SansIO
-public import Storage
+package import Storage
 import Sync
 
 extension EthNode {
@@ -14,7 +14,7 @@ extension EthNode {
     /// from disk.
     ///
     /// - Parameter unixTime: the current Unix time in seconds.
-    public func standstillFacts(unixTime: UInt64) -> Standstill.Facts {
+    package func standstillFacts(unixTime: UInt64) -> Standstill.Facts {
         Standstill.Facts(of: self, unixTime: unixTime)
     }
 }
@@ -81,7 +81,7 @@ extension Standstill.Signers {
     /// Reads the producers of the block after `head` from disk. Don't call it on the node's home loop.
     ///
     /// - Returns: nil if the consensus doesn't know them, or the chain can't be read.
-    public init?(after head: ChainHead, _ chain: ChainStore, rules: any ConsensusRules, sealer: Address?) {
+    package init?(after head: ChainHead, _ chain: ChainStore, rules: any ConsensusRules, sealer: Address?) {
         guard let producers = try? rules.producers(after: head, chain: chain) else { return nil }
         self.init(
             count: producers.all.count, includesSealer: sealer.map(producers.all.contains) ?? false,

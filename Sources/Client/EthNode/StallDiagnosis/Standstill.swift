@@ -1,37 +1,37 @@
 import Chain
 import EthCrypto
-public import KeyValue
-public import Primitives
-public import SansIO
+package import KeyValue
+package import Primitives
+package import SansIO
 
 /// Diagnoses why a node has stalled. It returns one warning for each cause, and repeats it every five minutes while the
 /// cause lasts, or hourly for a credential that is about to expire.
-public struct Standstill: Sendable {
+package struct Standstill: Sendable {
     /// The node state on which the diagnosis is based.
-    public struct Facts: Sendable {
+    package struct Facts: Sendable {
         /// The number of peers.
-        public var peerCount = 0
+        package var peerCount = 0
         /// The number of configured bootnodes and static nodes.
-        public var givenNodes = 0
+        package var givenNodes = 0
         /// Whether DNS discovery or local network discovery is enabled.
-        public var usesDNS = false
+        package var usesDNS = false
         /// The reasons why recently tried nodes didn't become peers, each with its number of nodes. A reason completes
         /// a sentence such as "3 were …".
-        public var obstacles: [(reason: String, count: Int)] = []
+        package var obstacles: [(reason: String, count: Int)] = []
         /// The remedy for the first of `obstacles`.
         package var obstacleRemedy: String?
         /// The causes in this node's configuration, machine or proxy that prevent connections, each with its remedy.
         package var localCauses: [String] = []
         /// The number of the head.
-        public var headNumber: UInt64 = 0
+        package var headNumber: UInt64 = 0
         /// The timestamp of the head, in seconds of Unix time.
-        public var headTimestamp: UInt64 = 0
+        package var headTimestamp: UInt64 = 0
         /// The current time, in seconds of Unix time.
-        public var unixTime: UInt64 = 0
+        package var unixTime: UInt64 = 0
         /// Whether blocks are being downloaded, or their execution is behind.
-        public var isSyncing = false
+        package var isSyncing = false
         /// The time between blocks in seconds; nil if the rules don't define it.
-        public var period: UInt64?
+        package var period: UInt64?
         /// The time between blocks in seconds while no transaction waits, or 0 for no limit; nil if it is `period`.
         package var emptyBlockPeriod: UInt64?
         /// With an `emptyBlockPeriod`, the Unix time since which a transaction has waited for a block; nil if none does.
@@ -39,11 +39,11 @@ public struct Standstill: Sendable {
         /// When this node's credential expires, in seconds of Unix time.
         package var credentialExpiry: UInt64?
         /// The account with which this node produces blocks; nil if it produces none.
-        public var sealer: Address?
+        package var sealer: Address?
         /// The signers after the head; nil if they aren't known.
-        public var signers: Signers?
+        package var signers: Signers?
         /// A hard fork that other nodes advertise and this node's configuration lacks.
-        public var unknownFork: UnknownFork?
+        package var unknownFork: UnknownFork?
         /// The fork that `unknownFork` probably is; nil if this binary doesn't implement it.
         var likelyFork: Fork?
         /// Other nodes' fork ID, if no single fork explains how it differs from this node's (see `ForkWatch`).
@@ -57,27 +57,27 @@ public struct Standstill: Sendable {
         /// The warning of a validator that may not sign (see `SigningGate`); nil if there is none.
         package var awaitedEvidence: String?
         /// The only enabled discovery version, such as `discv5`; nil if all or none are enabled.
-        public var onlyDiscovery: String?
+        package var onlyDiscovery: String?
         /// Why the database can't be written; nil if it can.
-        public var storeFailure: StorageError?
+        package var storeFailure: StorageError?
         /// The IP address that this node announces, and the addresses of its peers and of recently dialed nodes.
-        public var addresses: (own: IPAddress?, others: [IPAddress]) = (nil, [])
+        package var addresses: (own: IPAddress?, others: [IPAddress]) = (nil, [])
 
-        public init() {}
+        package init() {}
     }
 
     /// The signers or validators of a chain.
-    public struct Signers: Sendable {
+    package struct Signers: Sendable {
         /// The number of signers.
-        public var count: Int
+        package var count: Int
         /// Whether this node is one of them.
-        public var includesSealer: Bool
+        package var includesSealer: Bool
         /// The signers that may seal the next block.
-        public var next: [Address]
+        package var next: [Address]
         /// The minimum number of signers that must be running for the chain to advance.
-        public var needed: Int
+        package var needed: Int
 
-        public init(count: Int, includesSealer: Bool, next: [Address], needed: Int) {
+        package init(count: Int, includesSealer: Bool, next: [Address], needed: Int) {
             self.count = count
             self.includesSealer = includesSealer
             self.next = next
@@ -111,10 +111,10 @@ public struct Standstill: Sendable {
     private var head: (number: UInt64, timestamp: UInt64)?
     private var headSince: Instant?
 
-    public init() {}
+    package init() {}
 
     /// The warnings that are due now.
-    public mutating func warnings(_ facts: Facts, now: Instant) -> [String] {
+    package mutating func warnings(_ facts: Facts, now: Instant) -> [String] {
         if head.map({ $0 != (facts.headNumber, facts.headTimestamp) }) ?? true {
             head = (facts.headNumber, facts.headTimestamp)
             headSince = now

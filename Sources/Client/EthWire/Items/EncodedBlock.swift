@@ -1,32 +1,32 @@
-public import Chain
-public import DevP2P
-public import Primitives
-public import RLP
+package import Chain
+package import DevP2P
+package import Primitives
+package import RLP
 
 /// A block whose body is still encoded: the header is decoded and hashed, the items of the body are only counted.
 ///
 /// The body is decoded only after the header is verified, and on a worker thread rather than the node's event loop. The
 /// value is a slice of the received message, and keeps all of it in memory.
-public struct EncodedBlock: Sendable {
+package struct EncodedBlock: Sendable {
     /// The lists of a body, with each item in the encoding that the header's roots cover.
-    public struct Items: Sendable {
+    package struct Items: Sendable {
         /// The transactions, typed ones without the byte string around them (EIP-2718).
-        public var transactions: [[UInt8]]
+        package var transactions: [[UInt8]]
         /// The RLP of the list of ommers.
-        public var ommers: [UInt8]
+        package var ommers: [UInt8]
         /// The withdrawals; nil if the body has none.
-        public var withdrawals: [[UInt8]]?
+        package var withdrawals: [[UInt8]]?
     }
 
     /// The decoded header.
-    public let header: Header
+    package let header: Header
     /// The hash of the header, computed once.
-    public let hash: Hash32
+    package let hash: Hash32
     /// The RLP of the whole block.
-    public let encoded: ArraySlice<UInt8>
+    package let encoded: ArraySlice<UInt8>
 
     /// Encodes a block.
-    public init(_ block: Block) {
+    package init(_ block: Block) {
         header = block.header
         hash = block.hash
         encoded = block.rlp[...]
@@ -36,7 +36,7 @@ public struct EncodedBlock: Sendable {
     ///
     /// - Throws: `tooMany` for a header of more than `EthLimits.maxHeaderBytes`, or for more items than `EthLimits`
     ///   allows.
-    public init(from reader: inout RLPReader) throws(RLPError) {
+    package init(from reader: inout RLPReader) throws(RLPError) {
         encoded = try reader.readRaw()
         try Block.checkCounts(of: encoded)
         var block = RLPReader(encoded)
@@ -48,15 +48,15 @@ public struct EncodedBlock: Sendable {
     }
 
     /// The header's block number.
-    public var number: UInt64 { header.number }
+    package var number: UInt64 { header.number }
 
     /// Its size in memory in bytes, without the rest of its message.
-    public var byteCount: Int { encoded.count }
+    package var byteCount: Int { encoded.count }
 
     /// The body's items, copied but not decoded, for a check of the header's roots.
     ///
     /// - Complexity: O(bytes).
-    public func items() throws(WireError) -> Items {
+    package func items() throws(WireError) -> Items {
         do {
             var block = RLPReader(encoded)
             var list = try block.readList()
@@ -79,7 +79,7 @@ public struct EncodedBlock: Sendable {
     /// Decodes the block.
     ///
     /// - Complexity: decodes and hashes every transaction; each takes some 150 bytes of memory more than its encoding.
-    public func decoded() throws(WireError) -> Block { try WireError.decode(from: encoded) }
+    package func decoded() throws(WireError) -> Block { try WireError.decode(from: encoded) }
 
     private static func readItems(_ list: inout RLPReader) throws(RLPError) -> [[UInt8]] {
         var items = try list.readList()
@@ -90,5 +90,5 @@ public struct EncodedBlock: Sendable {
 }
 
 extension EncodedBlock: RLPEncodable {
-    public func encode(to writer: inout RLPWriter) { writer.writeRaw(encoded) }
+    package func encode(to writer: inout RLPWriter) { writer.writeRaw(encoded) }
 }

@@ -1,16 +1,16 @@
-public import RLP
+package import RLP
 
 /// A list of RLP items of any kind, still encoded.
 ///
 /// It is a slice of the received message, and keeps all of it in memory.
-public struct EncodedItems: Hashable, Sendable {
+package struct EncodedItems: Hashable, Sendable {
     /// The concatenated items, without the list header.
-    public let payload: ArraySlice<UInt8>
+    package let payload: ArraySlice<UInt8>
     /// The number of items.
-    public let count: Int
+    package let count: Int
 
     /// The list of these items, each of which must be one RLP item.
-    public init(_ items: some Collection<some Collection<UInt8>>) {
+    package init(_ items: some Collection<some Collection<UInt8>>) {
         payload = items.flatMap { $0 }[...]
         count = items.count
     }
@@ -19,18 +19,18 @@ public struct EncodedItems: Hashable, Sendable {
     package init(payload: [UInt8], count: Int) { (self.payload, self.count) = (payload[...], count) }
 
     /// Reads a list of at most `limit` items.
-    public init(from reader: inout RLPReader, limit: Int) throws(RLPError) {
+    package init(from reader: inout RLPReader, limit: Int) throws(RLPError) {
         let list = try reader.readList()
         count = try list.countItems(limit: limit)
         payload = list.remaining
     }
 
     /// The items, as slices of `payload`.
-    public func items() -> [ArraySlice<UInt8>] { RLPReader.items(in: payload, count: count) }
+    package func items() -> [ArraySlice<UInt8>] { RLPReader.items(in: payload, count: count) }
 }
 
 extension EncodedItems: RLPEncodable {
-    public func encode(to writer: inout RLPWriter) {
+    package func encode(to writer: inout RLPWriter) {
         writer.write(listOf: payload)
     }
 }

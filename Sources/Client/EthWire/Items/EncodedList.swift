@@ -1,17 +1,17 @@
-public import DevP2P
-public import RLP
+package import DevP2P
+package import RLP
 
 /// A list whose items are still encoded: they are counted and known to be complete RLP items, but not decoded.
 ///
 /// It is a slice of the received message, and keeps all of it in memory.
-public struct EncodedList<Element: WireItem>: Sendable {
+package struct EncodedList<Element: WireItem>: Sendable {
     /// The concatenated items, without the list header.
-    public let payload: ArraySlice<UInt8>
+    package let payload: ArraySlice<UInt8>
     /// The number of items.
-    public let count: Int
+    package let count: Int
 
     /// Encodes these elements.
-    public init(_ elements: some Collection<Element>) {
+    package init(_ elements: some Collection<Element>) {
         var writer = RLPWriter()
         for element in elements { element.encode(to: &writer) }
         payload = writer.bytes[...]
@@ -19,7 +19,7 @@ public struct EncodedList<Element: WireItem>: Sendable {
     }
 
     /// The list of items that are already encoded, for instance as stored.
-    public init(encoded items: some Collection<some Collection<UInt8>>) {
+    package init(encoded items: some Collection<some Collection<UInt8>>) {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(items.reduce(0) { $0 + $1.count })
         for item in items { bytes.append(contentsOf: item) }
@@ -33,26 +33,26 @@ public struct EncodedList<Element: WireItem>: Sendable {
     /// Reads a list of at most `limit` items.
     ///
     /// - Throws: `tooMany`, before any item is decoded.
-    public init(from reader: inout RLPReader, limit: Int) throws(RLPError) {
+    package init(from reader: inout RLPReader, limit: Int) throws(RLPError) {
         let list = try reader.readList()
         count = try list.countItems(limit: limit)
         payload = list.remaining
     }
 
     /// Whether the list has no items.
-    public var isEmpty: Bool { count == 0 }
+    package var isEmpty: Bool { count == 0 }
 
     /// Decodes all elements.
     ///
     /// - Throws: `limitExceeded` for an item too large to be decoded, else `malformed`.
-    public func decoded() throws(WireError) -> [Element] {
+    package func decoded() throws(WireError) -> [Element] {
         try items().map { (item) throws(WireError) in try decode(item) }
     }
 
     /// Decodes one of `items`.
     ///
     /// - Throws: as `decoded`.
-    public func decode(_ item: ArraySlice<UInt8>) throws(WireError) -> Element {
+    package func decode(_ item: ArraySlice<UInt8>) throws(WireError) -> Element {
         do {
             return try Element(checking: item)
         } catch {
@@ -61,18 +61,18 @@ public struct EncodedList<Element: WireItem>: Sendable {
     }
 
     /// The encoded items, as slices of `payload`.
-    public func items() -> [ArraySlice<UInt8>] { RLPReader.items(in: payload, count: count) }
+    package func items() -> [ArraySlice<UInt8>] { RLPReader.items(in: payload, count: count) }
 }
 
 extension EncodedList: RLPEncodable {
-    public func encode(to writer: inout RLPWriter) {
+    package func encode(to writer: inout RLPWriter) {
         writer.write(listOf: payload)
     }
 }
 
 extension EncodedList: Hashable {
-    public static func == (left: Self, right: Self) -> Bool { left.payload == right.payload }
-    public func hash(into hasher: inout Hasher) { hasher.combine(payload) }
+    package static func == (left: Self, right: Self) -> Bool { left.payload == right.payload }
+    package func hash(into hasher: inout Hasher) { hasher.combine(payload) }
 }
 
 extension RLPReader {

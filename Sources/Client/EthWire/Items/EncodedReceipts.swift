@@ -1,9 +1,9 @@
-public import Chain
-public import DevP2P
-public import RLP
+package import Chain
+package import DevP2P
+package import RLP
 
 /// The encoding of receipts in a Receipts message.
-public enum ReceiptForm: Hashable, Sendable {
+package enum ReceiptForm: Hashable, Sendable {
     /// Up to eth/68: as in the receipts' trie, typed ones wrapped as byte strings.
     case withBloom
     /// From eth/69 on: `[type, status, cumulativeGasUsed, logs]` (EIP-7642).
@@ -13,20 +13,20 @@ public enum ReceiptForm: Hashable, Sendable {
 /// The receipts of several blocks, one list per block, still encoded.
 ///
 /// It is a slice of the received message, and keeps all of it in memory.
-public struct EncodedReceipts: Hashable, Sendable {
+package struct EncodedReceipts: Hashable, Sendable {
     /// The encoding of each receipt.
-    public let form: ReceiptForm
+    package let form: ReceiptForm
     /// The concatenated lists of the blocks, without the outer list header.
-    public let payload: ArraySlice<UInt8>
+    package let payload: ArraySlice<UInt8>
     /// The number of blocks.
-    public let count: Int
+    package let count: Int
     /// Whether the last block has more receipts than these, from eth/70 on.
-    public var isLastIncomplete = false
+    package var isLastIncomplete = false
 
     /// Encodes the receipts of these blocks.
     ///
     /// - Complexity: with bloom, one hash per address and topic of the logs.
-    public init(_ blocks: some Collection<[Receipt]>, form: ReceiptForm) {
+    package init(_ blocks: some Collection<[Receipt]>, form: ReceiptForm) {
         var writer = RLPWriter()
         for receipts in blocks {
             writer.list { list in
@@ -44,7 +44,7 @@ public struct EncodedReceipts: Hashable, Sendable {
     }
 
     /// Creates a value from each block's receipt list, already encoded in `form`, for example as stored.
-    public init(encoded blocks: some Collection<some Collection<UInt8>>, form: ReceiptForm) {
+    package init(encoded blocks: some Collection<some Collection<UInt8>>, form: ReceiptForm) {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(blocks.reduce(0) { $0 + $1.count })
         for block in blocks { bytes.append(contentsOf: block) }
@@ -68,7 +68,7 @@ public struct EncodedReceipts: Hashable, Sendable {
     /// Decodes the receipts, one array per block.
     ///
     /// - Throws: `limitExceeded` for a block of more than `EthLimits.maxBlockTransactions` receipts, else `malformed`.
-    public func decoded() throws(WireError) -> [[Receipt]] {
+    package func decoded() throws(WireError) -> [[Receipt]] {
         var reader = RLPReader(payload)
         var blocks: [[Receipt]] = []
         blocks.reserveCapacity(count)
@@ -91,7 +91,7 @@ public struct EncodedReceipts: Hashable, Sendable {
 }
 
 extension EncodedReceipts: RLPEncodable {
-    public func encode(to writer: inout RLPWriter) {
+    package func encode(to writer: inout RLPWriter) {
         writer.write(listOf: payload)
     }
 }

@@ -1,10 +1,10 @@
-public import Chain
+package import Chain
 import RLP
 
 // Blob transactions in PooledTransactions and in announcements. Other transactions are the same in all versions.
 extension EthVersion {
     /// The transaction as an item of PooledTransactions: from eth/72 on without its blobs.
-    public func item(_ transaction: PooledTransaction) -> [UInt8] {
+    package func item(_ transaction: PooledTransaction) -> [UInt8] {
         guard hasCells, transaction.sidecar != nil else { return transaction.rlp }
         var writer = RLPWriter()
         writer.write(transaction.encoded(replacingBlobsBy: [[UInt8]]()))
@@ -13,7 +13,7 @@ extension EthVersion {
 
     /// Checks that a transaction from a peer has the form of this version: a blob transaction has a sidecar, whose
     /// commitments are the transaction's. go-ethereum disconnects if not (eth/handler_eth.go, `handleTransactions`).
-    public func allows(_ transaction: PooledTransaction) -> Bool {
+    package func allows(_ transaction: PooledTransaction) -> Bool {
         guard transaction.transaction.type == .blob else { return true }
         let hashes = transaction.transaction.blobHashes
         return (try? transaction.sidecar?.check(hashes: hashes, isElided: hasCells)) != nil
@@ -22,7 +22,7 @@ extension EthVersion {
     /// Returns the size to announce in bytes, which is the size in PooledTransactions. From eth/72 on, it excludes the
     /// blobs, but includes commitments and proofs. go-ethereum disconnects on a mismatch (eth/fetcher/tx_fetcher.go,
     /// `sizeForVersion`).
-    public func announcedSize(of transaction: PooledTransaction) -> Int {
+    package func announcedSize(of transaction: PooledTransaction) -> Int {
         guard hasCells, let sidecar = transaction.sidecar else { return transaction.size }
         let plain = transaction.transaction.size
         return Self.size(plain, version: sidecar.version, commitments: sidecar.commitments.count, blobs: 0)
@@ -32,7 +32,7 @@ extension EthVersion {
     ///
     /// In eth/72, earlier Starling releases announce the size without the sidecar, as devp2p's caps/eth.md specifies.
     /// In all versions, the size may be that of either sidecar version.
-    public func allows(announcedSize size: UInt32, of transaction: PooledTransaction) -> Bool {
+    package func allows(announcedSize size: UInt32, of transaction: PooledTransaction) -> Bool {
         let plain = transaction.transaction.size
         let blobs = transaction.sidecar == nil ? 0 : transaction.transaction.blobHashes.count
         let sizes =

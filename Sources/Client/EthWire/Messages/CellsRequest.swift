@@ -1,16 +1,16 @@
-public import Chain
-public import Primitives
+package import Chain
+package import Primitives
 import RLP
 
 /// A GetCells request for the same cell indices of every blob of some transactions (EIP-8070). On the wire it is
 /// `request-id, [hash, …], cells`.
-public struct CellsRequest: Hashable, Sendable {
+package struct CellsRequest: Hashable, Sendable {
     /// The hashes of the transactions.
-    public var hashes: [Hash32]
+    package var hashes: [Hash32]
     /// The cells of each blob.
-    public var cells: CellMask
+    package var cells: CellMask
 
-    public init(hashes: [Hash32], cells: CellMask) {
+    package init(hashes: [Hash32], cells: CellMask) {
         self.hashes = hashes
         self.cells = cells
     }

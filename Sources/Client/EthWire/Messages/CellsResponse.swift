@@ -1,6 +1,6 @@
-public import Chain
-public import DevP2P
-public import Primitives
+package import Chain
+package import DevP2P
+package import Primitives
 import RLP
 
 /// Cells of blobs (EIP-8070), one group for each transaction, still encoded. On the wire it is
@@ -8,16 +8,16 @@ import RLP
 ///
 /// For a transaction with several blobs, go-ethereum orders the cells by blob, but the specification orders them by
 /// cell index.
-public struct CellsResponse: Hashable, Sendable {
+package struct CellsResponse: Hashable, Sendable {
     /// The hashes of the transactions.
-    public var hashes: [Hash32]
+    package var hashes: [Hash32]
     /// For each transaction the list of its cells.
-    public var groups: EncodedItems
+    package var groups: EncodedItems
     /// The cell indices that the response has for each blob: all or some of those requested.
-    public var cells: CellMask
+    package var cells: CellMask
 
     /// - Parameter groups: for each transaction its cells, 2,048 bytes each.
-    public init(hashes: [Hash32], groups: [[ArraySlice<UInt8>]], cells: CellMask) {
+    package init(hashes: [Hash32], groups: [[ArraySlice<UInt8>]], cells: CellMask) {
         self.hashes = hashes
         self.cells = cells
         self.groups = EncodedItems(
@@ -36,7 +36,7 @@ public struct CellsResponse: Hashable, Sendable {
     /// Decodes the cells of one transaction.
     ///
     /// - Throws: `limitExceeded` for more than `limit` cells, `malformed` for one of another size.
-    public func decodeGroup(_ index: Int, limit: Int) throws(WireError) -> [ArraySlice<UInt8>] {
+    package func decodeGroup(_ index: Int, limit: Int) throws(WireError) -> [ArraySlice<UInt8>] {
         do throws(RLPError) {
             var reader = RLPReader(groups.items()[index])
             return try reader.readList(limit: limit) { (list) throws(RLPError) in

@@ -3,9 +3,9 @@ import DevP2P
 package import Primitives
 
 extension EthMessage {
-    public static func traceName(of id: UInt8) -> String? { traceName(ofCase: EthMessageID(rawValue: id)) }
+    package static func traceName(of id: UInt8) -> String? { traceName(ofCase: EthMessageID(rawValue: id)) }
 
-    public var traceSummary: String? {
+    package var traceSummary: String? {
         switch self {
         case .status(let status): "network \(status.networkID), head \(TraceText.hashes([status.head.hash]))"
         case .newBlockHashes(let blocks): TraceText.blocks(blocks)

@@ -1,12 +1,12 @@
-public import Chain
-public import Primitives
+package import Chain
+package import Primitives
 
 /// A message of `eth` (devp2p's caps/eth.md), for all versions implemented; its encoding depends on the version.
 ///
 /// Items of responses stay encoded, with only their number checked: the requester decodes them after it has matched the
 /// request id, and the server can send stored bytes without decoding them. The body of a block in NewBlock stays
 /// encoded until its header is verified.
-public enum EthMessage: Sendable {
+package enum EthMessage: Sendable {
     /// The first message on each side.
     case status(EthStatus)
     /// Announces new blocks. It is sent only to eth/68 peers, because go-ethereum disconnects peers that send it.
@@ -38,12 +38,12 @@ public enum EthMessage: Sendable {
     case cells(requestID: UInt64, CellsResponse)
 
     /// NewBlock with a decoded block.
-    public static func newBlock(_ block: Block, totalDifficulty: UInt256) -> Self {
+    package static func newBlock(_ block: Block, totalDifficulty: UInt256) -> Self {
         .newBlock(EncodedBlock(block), totalDifficulty: totalDifficulty)
     }
 
     /// The message's id within the capability.
-    public var messageID: EthMessageID {
+    package var messageID: EthMessageID {
         switch self {
         case .status: .status
         case .newBlockHashes: .newBlockHashes
@@ -67,7 +67,7 @@ public enum EthMessage: Sendable {
     }
 
     /// The request id of a request or response; nil for other messages.
-    public var requestID: UInt64? {
+    package var requestID: UInt64? {
         switch self {
         case .getBlockHeaders(let id, _), .blockHeaders(let id, _), .getBlockBodies(let id, _),
             .blockBodies(let id, _), .getPooledTransactions(let id, _), .pooledTransactions(let id, _),

@@ -2,7 +2,7 @@ import DevP2P
 
 /// The message ids of `eth` (devp2p's caps/eth.md). 0x0b ... 0x0e are unused; 0x0d and 0x0e were GetNodeData and
 /// NodeData.
-public enum EthMessageID: UInt8, CaseIterable, Hashable, Sendable {
+package enum EthMessageID: UInt8, CaseIterable, Hashable, Sendable {
     case status = 0x00
     case newBlockHashes = 0x01
     case transactions = 0x02

@@ -1,8 +1,8 @@
-public import Chain
-public import DevP2P
+package import Chain
+package import DevP2P
 
 /// Why a peer's Status ends the session. The cases are in the order of the checks, which is go-ethereum's.
-public enum StatusRefusal: Error, Hashable, Sendable {
+package enum StatusRefusal: Error, Hashable, Sendable {
     /// The peer's network id, which differs from this node's.
     case wrongNetwork(UInt64)
     /// The version in the peer's Status, which isn't the negotiated one.
@@ -15,7 +15,7 @@ public enum StatusRefusal: Error, Hashable, Sendable {
     case invalidRange
 
     /// A stable label for metrics, independent of the wording of `description`.
-    public var label: String {
+    package var label: String {
         switch self {
         case .wrongNetwork: "wrongNetwork"
         case .wrongVersion: "wrongVersion"
@@ -26,7 +26,7 @@ public enum StatusRefusal: Error, Hashable, Sendable {
     }
 
     /// The offence to report to the peer book.
-    public var offence: Offence {
+    package var offence: Offence {
         switch self {
         case .wrongNetwork, .wrongGenesis, .wrongFork: .wrongFork
         case .wrongVersion, .invalidRange: .protocolBreach
@@ -35,7 +35,7 @@ public enum StatusRefusal: Error, Hashable, Sendable {
 }
 
 extension StatusRefusal: CustomStringConvertible {
-    public var description: String {
+    package var description: String {
         switch self {
         case .wrongNetwork(let id): "its network id is \(id), not this node's"
         case .wrongVersion(let version): "its Status message is for eth/\(version), which wasn't negotiated"
@@ -53,7 +53,7 @@ extension EthStatus {
     ///
     /// - Parameter forks: the schedule of our chain; `number` and `time` are those of our head.
     /// - Returns: nil if the session may continue.
-    public func refusal(
+    package func refusal(
         comparedTo local: EthStatus, forks: ForkSchedule, number: UInt64, time: UInt64
     ) -> StatusRefusal? {
         guard networkID == local.networkID else { return .wrongNetwork(networkID) }

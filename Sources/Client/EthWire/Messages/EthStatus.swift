@@ -41,7 +41,7 @@ public struct EthStatus: Hashable, Sendable {
     }
 
     /// A Status from eth/69 on. go-ethereum disconnects if `version` isn't the negotiated one.
-    public init(
+    package init(
         version: EthVersion = .eth69, networkID: UInt64, genesisHash: Hash32, forkID: ForkID, range: BlockRange
     ) {
         self.version = version.number

@@ -1,24 +1,24 @@
-public import Primitives
-public import RLP
+package import Primitives
+package import RLP
 
 /// The headers that GetBlockHeaders requests: `[start, limit, skip, reverse]`.
-public struct HeadersRequest: Hashable, Sendable {
+package struct HeadersRequest: Hashable, Sendable {
     /// The first header.
-    public enum Start: Hashable, Sendable {
+    package enum Start: Hashable, Sendable {
         case hash(Hash32)
         case number(UInt64)
     }
 
     /// The first header.
-    public var start: Start
+    package var start: Start
     /// The maximum number of headers.
-    public var limit: UInt64
+    package var limit: UInt64
     /// The number of blocks skipped between two headers.
-    public var skip: UInt64
+    package var skip: UInt64
     /// Whether the numbers descend, towards the genesis block.
-    public var isReverse: Bool
+    package var isReverse: Bool
 
-    public init(from start: Start, limit: UInt64, skip: UInt64 = 0, isReverse: Bool = false) {
+    package init(from start: Start, limit: UInt64, skip: UInt64 = 0, isReverse: Bool = false) {
         self.start = start
         self.limit = limit
         self.skip = skip
@@ -27,7 +27,7 @@ public struct HeadersRequest: Hashable, Sendable {
 }
 
 extension HeadersRequest: RLPEncodable, RLPDecodable {
-    public func encode(to writer: inout RLPWriter) {
+    package func encode(to writer: inout RLPWriter) {
         writer.list { list in
             switch start {
             case .hash(let hash): list.write(hash)
@@ -40,7 +40,7 @@ extension HeadersRequest: RLPEncodable, RLPDecodable {
     }
 
     /// A start of 32 bytes is a hash, one of at most 8 bytes a number; other lengths are errors.
-    public init(from reader: inout RLPReader) throws(RLPError) {
+    package init(from reader: inout RLPReader) throws(RLPError) {
         var list = try reader.readList()
         var copy = list
         let start = try list.readBytes()

@@ -1,34 +1,34 @@
-public import Chain
-public import Primitives
+package import Chain
+package import Primitives
 import RLP
 
 /// Transactions that the sender has: `[types, [size, …], [hash, …]]` in NewPooledTransactionHashes (EIP-5793), followed by the
 /// cells from eth/72 on (EIP-8070).
-public struct TransactionAnnouncements: Hashable, Sendable {
+package struct TransactionAnnouncements: Hashable, Sendable {
     /// One transaction of an announcement.
-    public struct Entry: Hashable, Sendable {
+    package struct Entry: Hashable, Sendable {
         /// The transaction's type, which may be unknown to this node.
-        public var type: UInt8
+        package var type: UInt8
         /// The length of `type || …`, in bytes. It includes the sidecar of a blob transaction, from eth/72 on without the blobs.
-        public var size: UInt32
+        package var size: UInt32
         /// The transaction's hash.
-        public var hash: Hash32
+        package var hash: Hash32
 
-        public init(type: UInt8, size: UInt32, hash: Hash32) {
+        package init(type: UInt8, size: UInt32, hash: Hash32) {
             self.type = type
             self.size = size
             self.hash = hash
         }
 
         /// The announcement of a transaction to peers of a version.
-        public init(_ transaction: PooledTransaction, version: EthVersion) {
+        package init(_ transaction: PooledTransaction, version: EthVersion) {
             type = transaction.transaction.type.rawValue
             size = UInt32(clamping: version.announcedSize(of: transaction))
             hash = transaction.hash
         }
 
         /// The announcement of a transaction without a sidecar.
-        public init(_ transaction: Transaction) {
+        package init(_ transaction: Transaction) {
             type = transaction.type.rawValue
             size = UInt32(clamping: transaction.size)
             hash = transaction.hash
@@ -36,17 +36,17 @@ public struct TransactionAnnouncements: Hashable, Sendable {
     }
 
     /// The types, in the order of the hashes.
-    public private(set) var types: [UInt8]
+    package private(set) var types: [UInt8]
     /// The sizes in bytes, in the order of the hashes; 32 bits, as in go-ethereum.
-    public private(set) var sizes: [UInt32]
+    package private(set) var sizes: [UInt32]
     /// The hashes.
-    public private(set) var hashes: [Hash32]
+    package private(set) var hashes: [Hash32]
     /// The cells that the sender has of each announced blob transaction, from eth/72 on. EIP-8070 omits the mask if no
     /// blob transaction is announced; like go-ethereum, the node sends zeros instead.
-    public private(set) var cells: CellMask
+    package private(set) var cells: CellMask
 
     /// The announcement of these transactions.
-    public init(_ entries: some Collection<Entry>, cells: CellMask = .none) {
+    package init(_ entries: some Collection<Entry>, cells: CellMask = .none) {
         self.init(entries: Array(entries), cells: cells)
     }
 
@@ -62,10 +62,10 @@ public struct TransactionAnnouncements: Hashable, Sendable {
     var isConsistent: Bool { types.count == hashes.count && sizes.count == hashes.count }
 
     /// The number of announced transactions.
-    public var count: Int { hashes.count }
+    package var count: Int { hashes.count }
 
     /// The announced transactions, in the order of the message.
-    public var entries: some Sequence<Entry> & Sendable {
+    package var entries: some Sequence<Entry> & Sendable {
         let all = self
         return hashes.indices.lazy.map { Entry(type: all.types[$0], size: all.sizes[$0], hash: all.hashes[$0]) }
     }

@@ -1,25 +1,25 @@
 import DequeModule
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 
 /// How and when a block reached this node, to measure propagation.
-public struct BlockArrival: Hashable, Sendable {
+package struct BlockArrival: Hashable, Sendable {
     /// The hash of the block.
-    public let hash: Hash32
+    package let hash: Hash32
     /// The number of the block.
-    public internal(set) var number: UInt64
+    package internal(set) var number: UInt64
     /// When the first peer announced it; nil if the block arrived first.
-    public var announced: Instant?
+    package var announced: Instant?
     /// When the block itself arrived, or was published here; nil while it is only announced.
-    public var received: Instant?
+    package var received: Instant?
     /// When it was accepted, that is, imported.
-    public var accepted: Instant?
+    package var accepted: Instant?
     /// The peer that sent it first; nil for a block of this node.
-    public var source: NodeID?
+    package var source: NodeID?
     /// The number of times that it arrived.
-    public var copies = 0
+    package var copies = 0
     /// The number of times that it was announced.
-    public var announcements = 0
+    package var announcements = 0
 }
 
 /// The arrivals of the latest blocks.

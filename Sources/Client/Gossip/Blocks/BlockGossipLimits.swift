@@ -3,80 +3,80 @@ import Primitives
 import SansIO
 
 /// The limits and timeouts of block gossip, in addition to those of the mesh (`TopicLimits`).
-public struct BlockGossipLimits: Hashable, Sendable {
+package struct BlockGossipLimits: Hashable, Sendable {
     /// The number of blocks remembered as seen.
-    public var maxSeen = 4_096
+    package var maxSeen = 4_096
     /// The number of blocks held for relaying and for requests: the newest.
-    public var maxHeld = 64
+    package var maxHeld = 64
     /// The maximum size of the held blocks in memory, in bytes.
-    public var maxHeldBytes = 32 << 20
+    package var maxHeldBytes = 32 << 20
     /// The number of blocks whose arrival times are remembered.
-    public var maxArrivals = 1_024
+    package var maxArrivals = 1_024
 
     /// The maximum number of compact blocks of one peer that wait for transactions. Two allow for a competing block at
     /// the same height, and suffice at one block per second. Blocks whose requests have timed out are counted
     /// separately, against the same limit.
-    public var maxPartialPerPeer = 2
+    package var maxPartialPerPeer = 2
     /// The maximum number of compact blocks (*forms*) kept for one block. Each mesh neighbour sends its own.
-    public var maxForms = 12
+    package var maxForms = 12
     /// The maximum memory of all waiting forms and their transactions, in bytes. Above it, the peer that uses the most
     /// loses forms.
-    public var maxPartialBytes = 8 << 20
+    package var maxPartialBytes = 8 << 20
     /// The delay before the next sender is asked for missing transactions: as long as most peers need to respond. If we
     /// waited for the first one's timeout, a peer that is first and then deliberately slow would cost a second.
-    public var nextAskDelay = Duration.milliseconds(150)
+    package var nextAskDelay = Duration.milliseconds(150)
     /// The timeout of a request for missing transactions: enough for 150 KB at 2 Mbit/s and a round trip of 200 ms.
-    public var transactionsTimeout = Duration.seconds(1)
+    package var transactionsTimeout = Duration.seconds(1)
     /// The timeout of a request for a whole block.
-    public var requestTimeout = Duration.seconds(3)
+    package var requestTimeout = Duration.seconds(3)
     /// The maximum number of pending requests per peer.
-    public var maxRequestsPerPeer = 4
+    package var maxRequestsPerPeer = 4
     /// The maximum number of peers that are asked for the whole block after its body didn't match the body root.
-    public var maxWholeRequests = 4
+    package var maxWholeRequests = 4
 
     /// Transactions newer than this are prefilled, because other nodes may not have them yet: a push takes four hops of
     /// 100 ms, and an announced transaction waits half a second.
-    public var freshFor = Duration.seconds(1)
+    package var freshFor = Duration.seconds(1)
     /// The maximum number of new transactions that are remembered.
-    public var maxFresh = 8_192
+    package var maxFresh = 8_192
     /// The bytes of prefilled transactions in a compact block. Each costs its size in every copy; a missing one costs
     /// one round trip.
-    public var maxPrefilledBytes = 16 << 10
+    package var maxPrefilledBytes = 16 << 10
 
     /// The number of recent blocks that determine how many repair symbols (`BlockRepair`) a compact block carries.
     ///
     /// The symbols cover the most transactions that this node lacked in any of these blocks, times `repairMargin`, and
     /// at least `minRepaired`. Symbols for two transactions take less than a tenth of the size of 1,000 short ids.
-    public var repairMemory = 8
+    package var repairMemory = 8
     /// See `repairMemory`.
-    public var repairMargin = 1.25
+    package var repairMargin = 1.25
     /// See `repairMemory`.
-    public var minRepaired = 2
+    package var minRepaired = 2
     /// Extra repair symbols: with e of them, decoding fails with probability 2^-e.
-    public var repairSlack = 4
+    package var repairSlack = 4
 
     /// How far below the head a block may be to be assembled here. Others are left to the downloader. go-ethereum's
     /// block fetcher allowed 7 below and 32 above.
-    public var fetchedBelowHead: UInt64 = 7
+    package var fetchedBelowHead: UInt64 = 7
     /// How far above the head a block may be to be assembled here.
-    public var fetchedAboveHead: UInt64 = 32
+    package var fetchedAboveHead: UInt64 = 32
 
     /// The number of blocks that one peer may send at once. Exceeding this or one of the next five rates is spam.
-    public var blockBurst = 64.0
+    package var blockBurst = 64.0
     /// The blocks that one peer may send per second.
-    public var blocksPerSecond = 8.0
+    package var blocksPerSecond = 8.0
     /// The block announcements that one peer may send at once.
-    public var announcementBurst = 1_024.0
+    package var announcementBurst = 1_024.0
     /// The block announcements that one peer may send per second.
-    public var announcementsPerSecond = 64.0
+    package var announcementsPerSecond = 64.0
     /// The requests that one peer may send at once.
-    public var requestBurst = 64.0
+    package var requestBurst = 64.0
     /// The requests that one peer may send per second.
-    public var requestsPerSecond = 16.0
+    package var requestsPerSecond = 16.0
     /// The size of a response in bytes above which no further block is added.
-    public var softResponseBytes = 4 << 20
+    package var softResponseBytes = 4 << 20
 
-    public init() {}
+    package init() {}
 }
 
 extension BlockGossipLimits {

@@ -1,9 +1,9 @@
-public import Chain
-public import DevP2P
-public import EthWire
-public import Primitives
-public import RLP
-public import Topics
+package import Chain
+package import DevP2P
+package import EthWire
+package import Primitives
+package import RLP
+package import Topics
 
 /// The messages of `blocks/1` (docs/specs/blocks-1.md).
 ///
@@ -19,7 +19,7 @@ public import Topics
 ///     9   Blocks                [request-id, [[block, total-difficulty], …]]
 ///
 /// An id is the first 16 bytes of a block's hash.
-public enum BlocksMessage: CapabilityMessage {
+package enum BlocksMessage: CapabilityMessage {
     case graft
     case prune(MeshPrune)
     case want([TopicMessageID])
@@ -31,11 +31,11 @@ public enum BlocksMessage: CapabilityMessage {
     case getBlocks(requestID: UInt64, [Hash32])
     case blocks(requestID: UInt64, EncodedList<GossipBlock>)
 
-    public static let reservedIDs = UInt8(BlocksMessageID.allCases.count)
+    package static let reservedIDs = UInt8(BlocksMessageID.allCases.count)
 
-    public static func traceName(of id: UInt8) -> String? { traceName(ofCase: BlocksMessageID(rawValue: id)) }
+    package static func traceName(of id: UInt8) -> String? { traceName(ofCase: BlocksMessageID(rawValue: id)) }
 
-    public var traceSummary: String? {
+    package var traceSummary: String? {
         switch self {
         case .compactBlock(let block): TraceText.block(block.header.number, block.header.hash)
         case .newBlockHashes(let blocks): TraceText.blocks(blocks)
@@ -45,7 +45,7 @@ public enum BlocksMessage: CapabilityMessage {
         }
     }
 
-    public var id: UInt8 { messageID.rawValue }
+    package var id: UInt8 { messageID.rawValue }
 
     private var messageID: BlocksMessageID {
         switch self {
@@ -71,7 +71,7 @@ extension BlocksMessage: MeshControl {
 
 extension BlocksMessage {
     /// Announcements and requests are control traffic. Content is relay traffic, which may wait if upload is limited.
-    public var uploadClass: UploadClass {
+    package var uploadClass: UploadClass {
         switch self {
         case .graft, .prune, .want, .dontWant, .newBlockHashes, .getBlockTransactions, .getBlocks: .control
         case .compactBlock, .blockTransactions, .blocks: .relay
@@ -79,7 +79,7 @@ extension BlocksMessage {
     }
 
     /// Mesh control and responses are neither gossip nor requests.
-    public static func use(of id: UInt8) -> MessageUse {
+    package static func use(of id: UInt8) -> MessageUse {
         switch BlocksMessageID(rawValue: id) {
         case .newBlockHashes, .compactBlock: .gossip
         case .want, .getBlockTransactions, .getBlocks: .request
@@ -89,7 +89,7 @@ extension BlocksMessage {
 }
 
 extension BlocksMessage {
-    public func encode(into writer: inout RLPWriter) {
+    package func encode(into writer: inout RLPWriter) {
         switch self {
         case .graft: writer.writeEmptyList()
         case .prune(let prune): writer.list { prune.encodeFields(to: &$0) }
@@ -121,7 +121,7 @@ extension BlocksMessage {
     }
 
     /// Counts are checked before anything is decoded. Blocks and transactions in responses stay encoded.
-    public init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
+    package init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
         guard let messageID = BlocksMessageID(rawValue: id) else { throw .unknownMessageID(id) }
         do {
             var reader = RLPReader(ignoringPadding: payload)

@@ -1,5 +1,5 @@
 /// The ids of the messages of `blocks/1`, relative to the capability's offset.
-public enum BlocksMessageID: UInt8, CaseIterable, Sendable {
+package enum BlocksMessageID: UInt8, CaseIterable, Sendable {
     case graft = 0
     case prune = 1
     case want = 2

@@ -1,7 +1,7 @@
-public import Chain
+package import Chain
 import EthWire
-public import Primitives
-public import RLP
+package import Primitives
+package import RLP
 
 /// A block without the transactions that the receiver probably has: most are given by short ids, as in BIP 152.
 ///
@@ -9,15 +9,15 @@ public import RLP
 ///
 /// `ids` has 6 bytes for each transaction that isn't prefilled, in the order of the block. `repair` is a `BlockRepair`
 /// of these transactions.
-public struct CompactBlock: Sendable {
+package struct CompactBlock: Sendable {
     /// The header of the block.
-    public let header: Header
+    package let header: Header
     /// The total difficulty that the sender claims; unverified.
-    public let totalDifficulty: UInt256
+    package let totalDifficulty: UInt256
     /// The nonce of the short ids, drawn by the sender.
-    public let nonce: UInt64
+    package let nonce: UInt64
     /// The short ids: six bytes for each transaction that isn't prefilled, in the order of the block.
-    public let ids: ArraySlice<UInt8>
+    package let ids: ArraySlice<UInt8>
     let prefilled: EncodedList<PrefilledTransaction>
     /// The encoded body without its transactions.
     let rest: ArraySlice<UInt8>
@@ -28,7 +28,7 @@ public struct CompactBlock: Sendable {
     ///   - nonce: a random number, so that nobody can choose transactions whose short ids collide.
     ///   - prefilled: the indices of transactions that are included whole, ascending.
     ///   - demand: the number of transactions that receivers may lack; nil for no repair symbols.
-    public init(
+    package init(
         _ block: Block, totalDifficulty: UInt256, nonce: UInt64, prefilled: [Int] = [], demand: RepairDemand? = nil
     ) {
         header = block.header
@@ -56,7 +56,7 @@ public struct CompactBlock: Sendable {
     }
 
     /// The number of transactions in the block.
-    public var transactionCount: Int { idCount + prefilled.count }
+    package var transactionCount: Int { idCount + prefilled.count }
 
     /// The number of transactions given only by a short id.
     var idCount: Int { ids.count / ShortIDHash.byteCount }
@@ -71,7 +71,7 @@ public struct CompactBlock: Sendable {
 }
 
 extension CompactBlock: RLPEncodable, RLPDecodable {
-    public func encode(to writer: inout RLPWriter) {
+    package func encode(to writer: inout RLPWriter) {
         writer.list { list in
             list.write(header)
             list.write(totalDifficulty)
@@ -86,7 +86,7 @@ extension CompactBlock: RLPEncodable, RLPDecodable {
     /// Prefilled transactions, ommers and withdrawals stay encoded.
     ///
     /// - Throws: `tooMany` for more than 65,536 transactions.
-    public init(from reader: inout RLPReader) throws(RLPError) {
+    package init(from reader: inout RLPReader) throws(RLPError) {
         let most = EthLimits.maxBlockTransactions
         var list = try reader.readList()
         header = try list.read()

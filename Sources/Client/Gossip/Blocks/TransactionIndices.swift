@@ -2,14 +2,14 @@ import EthWire
 import RLP
 
 /// Indices of transactions in a block, for a request: ascending, two bytes each, big-endian.
-public struct TransactionIndices: Hashable, Sendable {
+package struct TransactionIndices: Hashable, Sendable {
     static let maxBytes = 2 * EthLimits.maxBlockTransactions
 
     /// The indices as sent.
-    public let bytes: ArraySlice<UInt8>
+    package let bytes: ArraySlice<UInt8>
 
     /// - Parameter indices: ascending, below 65,536.
-    public init(_ indices: some Collection<Int>) {
+    package init(_ indices: some Collection<Int>) {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(2 * indices.count)
         for index in indices {
@@ -32,10 +32,10 @@ public struct TransactionIndices: Hashable, Sendable {
     }
 
     /// The number of indices.
-    public var count: Int { bytes.count / 2 }
+    package var count: Int { bytes.count / 2 }
 
     /// The indices, ascending.
-    public var indices: [Int] {
+    package var indices: [Int] {
         stride(from: bytes.startIndex, to: bytes.endIndex, by: 2).map { Int(bytes[$0]) << 8 | Int(bytes[$0 + 1]) }
     }
 }

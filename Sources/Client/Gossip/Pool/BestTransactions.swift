@@ -1,11 +1,11 @@
 import Chain
-public import Primitives
+package import Primitives
 import SansIO
 
 /// Iterates over a pool's ready transactions by descending tip, those of one sender in the order of their nonces.
 ///
 /// The order depends only on the tips and the order of arrival.
-public struct BestTransactions: Sequence, IteratorProtocol, Sendable {
+package struct BestTransactions: Sequence, IteratorProtocol, Sendable {
     private struct Rank: Comparable, Sendable {
         let tip: UInt256
         let sequence: UInt64
@@ -28,7 +28,7 @@ public struct BestTransactions: Sequence, IteratorProtocol, Sendable {
     }
 
     /// Returns the transaction with the highest tip among the next ones of all senders; nil at the end.
-    public mutating func next() -> PoolEntry? {
+    package mutating func next() -> PoolEntry? {
         guard let sender = heads.lowest?.key, let ready = rest[sender], let transaction = ready.first else {
             return nil
         }
@@ -39,7 +39,7 @@ public struct BestTransactions: Sequence, IteratorProtocol, Sendable {
     }
 
     /// Skips the remaining transactions of a sender, after one of them could not be executed.
-    public mutating func skip(_ sender: Address) {
+    package mutating func skip(_ sender: Address) {
         heads.set(sender, to: nil)
         rest[sender] = nil
     }

@@ -1,6 +1,6 @@
-public import Chain
+package import Chain
 public import Primitives
-public import SansIO
+package import SansIO
 
 /// The part of a sender's account that the pool needs, in the state of the head block.
 public struct PoolAccount: Hashable, Sendable {
@@ -21,18 +21,18 @@ public struct PoolAccount: Hashable, Sendable {
 /// A transaction for the pool. A job has recovered its sender and read the sender's account.
 ///
 /// The account must be in the state of the pool's head. If the job read an older state, run it again.
-public struct PoolCandidate: Sendable {
+package struct PoolCandidate: Sendable {
     /// The transaction, with the sidecar if it has blobs. The sidecar has been verified.
-    public let pooled: PooledTransaction
+    package let pooled: PooledTransaction
     /// The address recovered from the signature.
-    public let sender: Address
+    package let sender: Address
     /// The sender's account in the state of the head block.
-    public let account: PoolAccount
+    package let account: PoolAccount
     /// The accounts whose code the transaction sets (EIP-7702).
-    public var authorities: [Address] { authorizations.map(\.authority) }
+    package var authorities: [Address] { authorizations.map(\.authority) }
     let authorizations: [PoolAuthorization]
 
-    public init(
+    package init(
         _ pooled: PooledTransaction, sender: Address, account: PoolAccount, authorities: [Address] = []
     ) {
         // The nonces are unknown here, so these authorizations count as applicable for ever.
@@ -50,39 +50,39 @@ public struct PoolCandidate: Sendable {
     }
 
     /// A candidate without blobs or authorizations.
-    public init(transaction: Transaction, sender: Address, account: PoolAccount) {
+    package init(transaction: Transaction, sender: Address, account: PoolAccount) {
         self.init(PooledTransaction(transaction), sender: sender, account: account)
     }
 
     /// The transaction without the sidecar.
-    public var transaction: Transaction { pooled.transaction }
+    package var transaction: Transaction { pooled.transaction }
 }
 
 /// A transaction in the pool.
-public struct PoolEntry: Sendable {
+package struct PoolEntry: Sendable {
     /// The transaction, with the sidecar if it has blobs.
-    public let pooled: PooledTransaction
+    package let pooled: PooledTransaction
     /// The address recovered from the signature.
-    public let sender: Address
+    package let sender: Address
     /// The position in the order of arrival.
-    public let sequence: UInt64
+    package let sequence: UInt64
     /// When it was added.
-    public let added: Instant
+    package let added: Instant
     /// The maximum that it can cost the sender, in wei.
     let cost: UInt256
     /// Whether the sender is known to be able to pay for it. False if its account is unknown (`TransactionPool.relay`).
-    public internal(set) var isPayable = true
+    package internal(set) var isPayable = true
     /// Its EIP-7702 authorizations.
     var authorizations: [PoolAuthorization] = []
 
     /// The transaction without the sidecar.
-    public var transaction: Transaction { pooled.transaction }
+    package var transaction: Transaction { pooled.transaction }
     /// The size of the blobs with commitments and proofs, in bytes.
     var blobBytes: Int { pooled.size - pooled.transaction.size }
     /// The hash of the transaction.
-    public var hash: Hash32 { transaction.hash }
+    package var hash: Hash32 { transaction.hash }
     /// The nonce of the transaction.
-    public var nonce: UInt64 { transaction.nonce }
+    package var nonce: UInt64 { transaction.nonce }
 }
 
 /// A transaction that has left the pool without being mined or replaced.

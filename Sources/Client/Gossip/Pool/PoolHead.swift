@@ -1,22 +1,22 @@
-public import Chain
-public import Primitives
+package import Chain
+package import Primitives
 
 /// The chain data that the pool needs: the rules and prices of the next block.
-public struct PoolHead: Hashable, Sendable {
+package struct PoolHead: Hashable, Sendable {
     /// The rules of the next block.
-    public var fork: Fork
+    package var fork: Fork
     /// The chain id (EIP-155).
-    public var chainID: UInt64
+    package var chainID: UInt64
     /// The next block's base fee, in wei; nil before London, unless the chain's is always 0.
-    public var baseFee: UInt256?
+    package var baseFee: UInt256?
     /// The price of a unit of blob gas in the next block, in wei; nil before Cancun.
-    public var blobBaseFee: UInt256?
+    package var blobBaseFee: UInt256?
     /// The gas limit of the head.
-    public var gasLimit: UInt64
+    package var gasLimit: UInt64
     /// The chain's `ChainConfig.initCodeSizeLimit`.
     package private(set) var initCodeSizeLimit: Int?
 
-    public init(fork: Fork, chainID: UInt64, baseFee: UInt256?, blobBaseFee: UInt256? = nil, gasLimit: UInt64) {
+    package init(fork: Fork, chainID: UInt64, baseFee: UInt256?, blobBaseFee: UInt256? = nil, gasLimit: UInt64) {
         self.fork = fork
         self.chainID = chainID
         self.baseFee = baseFee
@@ -27,7 +27,7 @@ public struct PoolHead: Hashable, Sendable {
     /// Derives the rules and prices from the head of a chain.
     ///
     /// - Parameter nextTime: when the next block is expected, in seconds since the Unix epoch.
-    public init(after head: Header, config: ChainConfig, nextTime: UInt64) {
+    package init(after head: Header, config: ChainConfig, nextTime: UInt64) {
         let (next, overflow) = head.number.addingReportingOverflow(1)
         let number = overflow ? .max : next
         let time = max(nextTime, head.timestamp)
@@ -43,7 +43,7 @@ public struct PoolHead: Hashable, Sendable {
     /// `time`. The prices and the gas limit are unknown.
     ///
     /// - Parameter time: seconds since the Unix epoch.
-    public init(withoutHeadAt time: UInt64, config: ChainConfig) {
+    package init(withoutHeadAt time: UInt64, config: ChainConfig) {
         // Forks by time come after all forks by number.
         self.init(
             fork: config.fork(number: .max, time: time), chainID: config.chainID, baseFee: nil, gasLimit: .max)

@@ -42,7 +42,7 @@ public struct PoolLimits: Hashable, Sendable {
     public var blockedLifetime = Duration.seconds(600)
 
     /// The limits for transactions whose senders' accounts aren't known.
-    public var unchecked = UncheckedLimits()
+    package var unchecked = UncheckedLimits()
 
     /// Whether untrusted users can reach the pool. If not, the rules for delegated accounts and the wire protocol's
     /// size limit don't apply.

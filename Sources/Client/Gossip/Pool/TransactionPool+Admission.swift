@@ -1,19 +1,19 @@
-public import Chain
-public import Primitives
-public import SansIO
+package import Chain
+package import Primitives
+package import SansIO
 
 /// The changes to the pool by one added transaction.
-public struct PoolAddition: Sendable {
+package struct PoolAddition: Sendable {
     /// The hash of the added transaction.
-    public let hash: Hash32
+    package let hash: Hash32
     /// Whether it can be executed now.
-    public let isReady: Bool
+    package let isReady: Bool
     /// The transactions that became ready, possibly including the added one, by nonce: to be announced.
-    public let promoted: [Hash32]
+    package let promoted: [Hash32]
     /// The transaction with the same nonce that it replaced.
-    public let replaced: Hash32?
+    package let replaced: Hash32?
     /// The transactions that were evicted to free capacity for it.
-    public var evicted: [Hash32] { evictions.map(\.entry.hash) }
+    package var evicted: [Hash32] { evictions.map(\.entry.hash) }
     package let evictions: [PoolRemoval]
 }
 
@@ -21,7 +21,7 @@ extension TransactionPool {
     /// Adds a transaction, or throws why the pool refuses it.
     ///
     /// - Complexity: O(log n), and O(sender's transactions) if its nonce isn't the sender's next one.
-    public mutating func add(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
+    package mutating func add(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
         try add(candidate, wasInBlock: false, now: now)
     }
 
@@ -58,7 +58,7 @@ extension TransactionPool {
     }
 
     /// Checks what can be checked without the state: cheap enough to do before a job recovers the sender.
-    public func check(_ transaction: Transaction) throws(PoolError) {
+    package func check(_ transaction: Transaction) throws(PoolError) {
         let limit = limits.maxTransactionBytes
         guard transaction.size <= limit else { throw .oversized(limit: limit) }
         guard transaction.gasLimit <= head.gasLimit else { throw .gasLimitAboveBlock(limit: head.gasLimit) }

@@ -1,12 +1,12 @@
-public import Chain
-public import Primitives
+package import Chain
+package import Primitives
 
 extension TransactionPool {
     /// Blobs of the transactions in the pool, by versioned hash.
     ///
     /// - Parameter version: the sidecar version, which determines the kind of proofs.
     /// - Complexity: O(senders + transactions with blobs).
-    public func blobs(_ hashes: Set<Hash32>, version: UInt8) -> [Hash32: ProvenBlob] {
+    package func blobs(_ hashes: Set<Hash32>, version: UInt8) -> [Hash32: ProvenBlob] {
         var found: [Hash32: ProvenBlob] = [:]
         func search(_ transaction: PoolEntry) {
             guard let sidecar = transaction.pooled.sidecar, sidecar.version == version else { return }

@@ -1,15 +1,15 @@
 import Chain
-public import Primitives
-public import SansIO
+package import Primitives
+package import SansIO
 
 /// The changes to the pool by a new head.
-public struct PoolUpdate: Hashable, Sendable {
+package struct PoolUpdate: Hashable, Sendable {
     /// Removed because a block includes them; sorted.
-    public var included: [Hash32] = []
+    package var included: [Hash32] = []
     /// Removed for other reasons; by sender, then nonce.
-    public var dropped: [Hash32] = []
+    package var dropped: [Hash32] = []
     /// Ready now but not before, by sender, then nonce: to be announced.
-    public var promoted: [Hash32] = []
+    package var promoted: [Hash32] = []
 }
 
 /// A `PoolUpdate` with the dropped transactions themselves.
@@ -28,7 +28,7 @@ extension TransactionPool {
     /// - Parameter accounts: the accounts in the state of the new head, at least those of the pool's senders that these
     ///   blocks touched.
     /// - Complexity: O(senders log senders) if the prices change.
-    public mutating func newHead(
+    package mutating func newHead(
         _ head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
     ) -> PoolUpdate {
         let changes: PoolChanges = advance(to: head, included: included, accounts: accounts, now: now)

@@ -1,7 +1,7 @@
-public import Chain
-public import DevP2P
-public import Primitives
-public import SansIO
+package import Chain
+package import DevP2P
+package import Primitives
+package import SansIO
 
 // Transactions of senders whose accounts aren't known, because the node doesn't have the state of the chain.
 extension TransactionPool {
@@ -10,7 +10,7 @@ extension TransactionPool {
     ///
     /// - Parameter peer: the peer that sent it; nil for a local transaction.
     /// - Throws: `alreadyKnown`; `queueFull` if the peer has sent too many.
-    public mutating func relay(
+    package mutating func relay(
         _ transaction: PooledTransaction, sender: Address, from peer: Peer?, now: Instant
     ) throws(PoolError) {
         guard !contains(transaction.hash) else { throw .alreadyKnown }
@@ -20,7 +20,7 @@ extension TransactionPool {
     }
 
     /// Removes and returns the oldest unchecked transactions, to be passed to `add` once their accounts are known.
-    public mutating func takeUnchecked(_ count: Int) -> [PooledTransaction] {
+    package mutating func takeUnchecked(_ count: Int) -> [PooledTransaction] {
         unchecked.count == 0 ? [] : unchecked.takeOldest(count).map(\.pooled)
     }
 }

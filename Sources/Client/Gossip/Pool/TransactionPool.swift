@@ -1,5 +1,5 @@
 import Chain
-public import Primitives
+package import Primitives
 package import SansIO
 
 /// The transactions that no block includes yet.
@@ -14,20 +14,20 @@ package import SansIO
 ///
 /// The pool is a value, and never reads the state: accounts come with each candidate and each new head. The same calls
 /// lead to the same pool, whatever the hash seed.
-public struct TransactionPool: Sendable {
+package struct TransactionPool: Sendable {
     /// The limits of the pool.
-    public let limits: PoolLimits
+    package let limits: PoolLimits
     /// The rules and prices of the next block.
-    public private(set) var head: PoolHead
+    package private(set) var head: PoolHead
 
     /// The size of all transactions without their blobs, in bytes.
-    public private(set) var bytes = 0
+    package private(set) var bytes = 0
     /// The size of all blobs with their proofs, in bytes.
-    public private(set) var blobBytes = 0
+    package private(set) var blobBytes = 0
     /// The number of queued transactions, which can't be executed yet.
-    public private(set) var queuedCount = 0
+    package private(set) var queuedCount = 0
 
-    private var queues: [Address: SenderQueue] = [:]
+    private(set) var queues: [Address: SenderQueue] = [:]
     private var locations: [Hash32: (sender: Address, nonce: UInt64)] = [:]
     /// For each sender the rank of its last transaction, which is evicted first.
     private var ranks = KeyedHeap<Address, EvictionRank>()
@@ -43,32 +43,32 @@ public struct TransactionPool: Sendable {
     /// For each sender with ready transactions that can't be included, the time of the first head that blocked them.
     var blockedSince: [Address: Instant] = [:]
 
-    public init(head: PoolHead, limits: PoolLimits = PoolLimits()) {
+    package init(head: PoolHead, limits: PoolLimits = PoolLimits()) {
         self.head = head
         self.limits = limits
         unchecked = UncheckedTransactions(limits: limits.unchecked)
     }
 
     /// The number of ready and queued transactions, without the unchecked ones.
-    public var count: Int { locations.count }
+    package var count: Int { locations.count }
     /// The number of transactions whose senders' accounts aren't known.
-    public var uncheckedCount: Int { unchecked.count }
+    package var uncheckedCount: Int { unchecked.count }
     /// Whether the pool is empty.
-    public var isEmpty: Bool { locations.isEmpty && unchecked.count == 0 }
+    package var isEmpty: Bool { locations.isEmpty && unchecked.count == 0 }
     /// The number of ready transactions.
-    public var readyCount: Int { count - queuedCount }
+    package var readyCount: Int { count - queuedCount }
 
     /// Whether the pool has a transaction.
-    public func contains(_ hash: Hash32) -> Bool { locations[hash] != nil || unchecked[hash] != nil }
+    package func contains(_ hash: Hash32) -> Bool { locations[hash] != nil || unchecked[hash] != nil }
 
     /// The transaction with a hash; nil if the pool doesn't have it.
-    public subscript(_ hash: Hash32) -> PoolEntry? {
+    package subscript(_ hash: Hash32) -> PoolEntry? {
         guard let (sender, nonce) = locations[hash] else { return unchecked[hash] }
         return queues[sender]?[nonce: nonce]
     }
 
     /// All senders, sorted.
-    public var senders: [Address] { queues.keys.sorted() }
+    package var senders: [Address] { queues.keys.sorted() }
 
     /// All senders, in no defined order.
     package var unsortedSenders: [Address] { Array(queues.keys) }
@@ -77,13 +77,13 @@ public struct TransactionPool: Sendable {
     var queuedSenders: [Address] { queuedRanks.keys.sorted() }
 
     /// A sender's transactions, ascending by nonce.
-    public func transactions(of sender: Address) -> (ready: [PoolEntry], queued: [PoolEntry]) {
+    package func transactions(of sender: Address) -> (ready: [PoolEntry], queued: [PoolEntry]) {
         guard let queue = queues[sender] else { return ([], []) }
         return (Array(queue.ready), Array(queue.queued))
     }
 
     /// The next nonce of a sender, after its ready transactions; nil if it has no transactions here.
-    public func nextNonce(of sender: Address) -> UInt64? { queues[sender]?.nextNonce }
+    package func nextNonce(of sender: Address) -> UInt64? { queues[sender]?.nextNonce }
 
     /// Calls `body` for every ready or queued transaction, in no defined order. The result must not depend on the
     /// order.
@@ -97,13 +97,6 @@ public struct TransactionPool: Sendable {
     func visitBlobs(_ body: (PoolEntry) -> Void) {
         for queue in queues.values where queue.blobBytes > 0 { queue.transactions.forEach(body) }
         for transaction in unchecked.transactions where transaction.pooled.sidecar != nil { body(transaction) }
-    }
-
-    /// The hashes of the ready and the unchecked transactions in the order of arrival.
-    ///
-    /// - Complexity: O(n log n).
-    public var readyHashes: [Hash32] {
-        (queues.values.flatMap(\.ready) + unchecked.transactions).sorted { $0.sequence < $1.sequence }.map(\.hash)
     }
 
     /// The ready transaction with the lowest nonce of each sender, in no defined order.
@@ -127,7 +120,7 @@ public struct TransactionPool: Sendable {
     /// - Parameter baseFee: the base fee of the next block, in wei. Transactions that don't pay it are left out, with
     ///   the sender's later ones.
     /// - Complexity: O(senders log senders), and O(log senders) for each transaction that is read.
-    public func best(baseFee: UInt256?) -> BestTransactions {
+    package func best(baseFee: UInt256?) -> BestTransactions {
         BestTransactions(
             queues.values.lazy.map(\.ready).filter { !$0.isEmpty }, baseFee: baseFee, blobBaseFee: head.blobBaseFee)
     }
@@ -139,7 +132,7 @@ public struct TransactionPool: Sendable {
     /// Otherwise one sender, whose transactions may each use a whole block, would take the slots of all others.
     ///
     /// - Parameter spare: the number of transactions that may fail.
-    public func candidates(baseFee: UInt256?, gasLimit: UInt64, spare: Int = 256) -> [PoolEntry] {
+    package func candidates(baseFee: UInt256?, gasLimit: UInt64, spare: Int = 256) -> [PoolEntry] {
         best(baseFee: baseFee).candidates(gasLimit: gasLimit, minGas: head.fork.minTransactionGas, spare: spare)
     }
 }

@@ -4,20 +4,20 @@ import Primitives
 import SansIO
 
 /// The limits for transactions whose senders' accounts aren't known.
-public struct UncheckedLimits: Hashable, Sendable {
+package struct UncheckedLimits: Hashable, Sendable {
     /// The maximum number of transactions.
-    public var maxCount = 8_192
+    package var maxCount = 8_192
     /// The maximum size of all transactions, in bytes, blobs included.
-    public var maxBytes = 64 << 20
+    package var maxBytes = 64 << 20
     /// The bytes that one peer may add at once.
-    public var burstBytes = 4 << 20
+    package var burstBytes = 4 << 20
     /// The bytes that one peer may add per second. Ethereum's mainnet has some 100 KB of new transactions per second, each of
     /// which comes from one of many peers.
-    public var bytesPerSecond = 256 << 10
+    package var bytesPerSecond = 256 << 10
     /// How long a transaction of a peer stays. By then, every peer that wants it has fetched it.
-    public var lifetime = Duration.seconds(600)
+    package var lifetime = Duration.seconds(600)
 
-    public init() {}
+    package init() {}
 }
 
 /// Transactions that pass the stateless checks, from senders whose accounts are unknown here. The node can't tell

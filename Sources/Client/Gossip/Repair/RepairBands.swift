@@ -49,7 +49,7 @@ extension RepairSize {
     ///   - indices: the indices of the missing transactions, among the `count` that the symbols cover.
     ///   - count: the number of transactions that the symbols cover.
     ///   - partsEach: the number of parts of each transaction.
-    public func spare(lacking indices: some Collection<Int>, of count: Int, partsEach: Int) -> Int {
+    package func spare(lacking indices: some Collection<Int>, of count: Int, partsEach: Int) -> Int {
         let lengths = RepairBands(sums: transactions, symbols: count)
         let parts = RepairBands(sums: self.parts, symbols: count * partsEach)
         let symbols = indices.lazy.flatMap { index in (0..<partsEach).map { index * partsEach + $0 } }

@@ -1,12 +1,12 @@
 /// A number of transactions and of their 64-byte parts. It measures either what a node lacks of a block, or the repair
 /// symbols of a block.
-public struct RepairSize: Hashable, Sendable {
+package struct RepairSize: Hashable, Sendable {
     /// The number of transactions, or of symbols of their lengths.
-    public var transactions: Int
+    package var transactions: Int
     /// The number of parts, or of symbols of the parts.
-    public var parts: Int
+    package var parts: Int
 
-    public init(transactions: Int, parts: Int) {
+    package init(transactions: Int, parts: Int) {
         self.transactions = transactions
         self.parts = parts
     }
@@ -14,15 +14,15 @@ public struct RepairSize: Hashable, Sendable {
 
 /// Estimates how many transactions of a block other nodes lack: about as many as this node itself lacked of the latest
 /// blocks. What a pool lacks depends on propagation times and pool sizes, which are similar among neighbours.
-public struct RepairDemand: Sendable {
+package struct RepairDemand: Sendable {
     private let limits: BlockGossipLimits
     /// What this node lacked of each of the latest blocks, the newest last.
     private var lacked: [RepairSize] = []
 
-    public init(limits: BlockGossipLimits) { self.limits = limits }
+    package init(limits: BlockGossipLimits) { self.limits = limits }
 
     /// Records what this node lacked of a block that arrived with short ids.
-    public mutating func note(_ lack: RepairSize) {
+    package mutating func note(_ lack: RepairSize) {
         lacked.append(lack)
         if lacked.count > max(1, limits.repairMemory) { lacked.removeFirst() }
     }
@@ -48,7 +48,7 @@ public struct RepairDemand: Sendable {
     ///   - parts: the number of their parts.
     /// - Returns: nil if even the minimum would cost receivers too much work, or more bytes than half of the
     ///   transactions.
-    public func size(transactions: Int, parts: Int) -> RepairSize? {
+    package func size(transactions: Int, parts: Int) -> RepairSize? {
         let fewest = Double(limits.minRepaired)
         let average = Double(parts) / Double(max(1, transactions))
         func sums(_ wanted: Int, atLeast least: Double) -> Int {

@@ -1,39 +1,39 @@
 /// Timeouts and size limits of one connection. The defaults are go-ethereum's unless a reason is given.
-public struct ConnectionLimits: Sendable {
+package struct ConnectionLimits: Sendable {
     /// The timeout for opening a TCP connection.
     package var connect: Duration = .seconds(15)
     /// The timeout of the whole key exchange.
-    public var handshake = Duration.seconds(5)
+    package var handshake = Duration.seconds(5)
     /// The timeout from the key exchange to the peer's Hello. go-ethereum allows 30 s, but until then a stranger holds
     /// a slot, and an honest peer sends Hello at once.
-    public var hello = Duration.seconds(10)
+    package var hello = Duration.seconds(10)
     /// The maximum time without a frame from the peer, unless one is arriving at 1 KiB/s or more.
-    public var idle = Duration.seconds(30)
+    package var idle = Duration.seconds(30)
     /// The interval between this node's pings.
-    public var pingInterval = Duration.seconds(15)
+    package var pingInterval = Duration.seconds(15)
     /// The timeout for any frame from the peer during a liveness check (`PeerConnection.demandAnswer`).
-    public var answer = Duration.seconds(3)
+    package var answer = Duration.seconds(3)
     /// The time in which the peer must read some of the waiting output.
-    public var write = Duration.seconds(20)
+    package var write = Duration.seconds(20)
     /// The timeout for flushing output when the connection closes. go-ethereum uses 1 s, the specification 2 s.
-    public var flush = Duration.seconds(2)
+    package var flush = Duration.seconds(2)
     /// The number of pings that may arrive at once. go-ethereum's conformance suite sends ten within a second.
-    public var pingBurst = 16.0
+    package var pingBurst = 16.0
     /// The rate at which the allowance for pings is refilled.
-    public var pingsPerSecond = 1.0
+    package var pingsPerSecond = 1.0
     /// The maximum payload bytes buffered for the node across all capabilities, so that a peer can't fill many
     /// capabilities' buffers at once. Above it, the connection stops reading. A single message may be larger; it is
     /// then the only one buffered.
-    public var maxBufferedBytes = 4 << 20
+    package var maxBufferedBytes = 4 << 20
     /// The output in bytes above which the connection stops reading: a peer must read its responses before it sends
     /// more requests.
-    public var pausingOutputBytes = 2 << 20
+    package var pausingOutputBytes = 2 << 20
     /// The output in bytes above which the connection is closed. It has room for the largest message on top of
     /// `pausingOutputBytes`.
-    public var maxOutputBytes = 24 << 20
+    package var maxOutputBytes = 24 << 20
 
     /// Creates the default limits, the same as `standard`.
-    public init() {}
+    package init() {}
 
     /// Extends the handshake timeouts, because a round trip through Tor may take seconds.
     package mutating func allowForProxy() { (handshake, hello) = (.seconds(20), .seconds(20)) }
@@ -48,5 +48,5 @@ public struct ConnectionLimits: Sendable {
     }
 
     /// The defaults.
-    public static let standard = ConnectionLimits()
+    package static let standard = ConnectionLimits()
 }

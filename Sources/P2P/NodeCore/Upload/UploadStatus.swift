@@ -1,62 +1,59 @@
-public import DevP2P
+package import DevP2P
 
 /// A node's upload statistics since it started, including the effects of its upload limits.
-public struct UploadStatus: Sendable, Hashable {
+package struct UploadStatus: Sendable, Hashable {
     /// The upload of one class.
-    public struct Use: Sendable, Hashable {
+    package struct Use: Sendable, Hashable {
         /// The bytes on the wire.
-        public var bytes: UInt64 = 0
+        package var bytes: UInt64 = 0
         /// The number of messages of capabilities. Messages of the base protocol and datagrams count only as bytes.
-        public var messages: UInt64 = 0
+        package var messages: UInt64 = 0
 
         /// Creates a value with all counters at zero.
-        public init() {}
+        package init() {}
     }
 
     /// The number of times that the limits had an effect.
-    public struct HeldBack: Sendable, Hashable {
+    package struct HeldBack: Sendable, Hashable {
         /// Relayed messages that had to wait.
-        public var relayDelayed: UInt64 = 0
+        package var relayDelayed: UInt64 = 0
         /// Relayed messages that were dropped, because too many were waiting or because a later message made them
         /// obsolete.
-        public var relayDropped: UInt64 = 0
+        package var relayDropped: UInt64 = 0
         /// Blocks that were announced to peers instead of being sent to them.
-        public var blocksAnnouncedOnly: UInt64 = 0
+        package var blocksAnnouncedOnly: UInt64 = 0
         /// Requests that had to wait.
-        public var requestsDelayed: UInt64 = 0
+        package var requestsDelayed: UInt64 = 0
         /// Responses that had to be shorter.
-        public var answersLimited: UInt64 = 0
+        package var answersLimited: UInt64 = 0
         /// Responses that were empty, because the request had waited too long or too many were waiting.
-        public var answersEmptied: UInt64 = 0
+        package var answersEmptied: UInt64 = 0
 
         /// Creates a value with all counters at zero.
-        public init() {}
+        package init() {}
     }
 
     /// The upload limits of the node.
-    public let limits: [UploadLimit]
+    package let limits: [UploadLimit]
     /// The upload counters of each traffic class, in the order of `UploadClass.allCases`.
-    public internal(set) var used: [Use]
+    package internal(set) var used: [Use]
     /// The effects of the limits.
-    public internal(set) var heldBack = HeldBack()
+    package internal(set) var heldBack = HeldBack()
     /// The number of relayed messages that wait now.
-    public internal(set) var waitingMessages = 0
+    package internal(set) var waitingMessages = 0
     /// The size of the relayed messages that wait now, in bytes.
-    public internal(set) var waitingBytes = 0
+    package internal(set) var waitingBytes = 0
     /// The number of requests that wait now.
-    public internal(set) var waitingRequests = 0
+    package internal(set) var waitingRequests = 0
 
     /// Creates the status of a node that has sent nothing yet.
-    public init(limits: [UploadLimit]) {
+    package init(limits: [UploadLimit]) {
         self.limits = limits
         used = UploadClass.allCases.map { _ in Use() }
     }
 
     /// The upload of one class.
-    public func used(_ kind: UploadClass) -> Use {
+    package func used(_ kind: UploadClass) -> Use {
         UploadClass.allCases.firstIndex(of: kind).map { used[$0] } ?? Use()
     }
-
-    /// The bytes of all classes.
-    public var usedBytes: UInt64 { used.reduce(0) { $0 &+ $1.bytes } }
 }

@@ -1,7 +1,7 @@
 /// A threshold or other parameter of peer scoring.
 ///
 /// Points are offence points, as in the `ReputationTable`. The raw values are the stable names used in table files.
-public enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
+package enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
     /// Node score thresholds and cap, the decay rate, and the cap per offence for static and trusted peers.
     case ignoreAt, serveAgainAt, disconnectAt, readmitAt, banAt, maximum, pointSeconds, privilegedPoints
     /// The first and the longest ban duration, and the number of banned nodes at which their IP address is banned.
@@ -22,7 +22,7 @@ public enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
     case meritHalfLifeSeconds, meritMaximum
 
     /// The default value.
-    public var standard: Int {
+    package var standard: Int {
         switch self {
         case .ignoreAt: 50
         case .serveAgainAt: 25
@@ -50,7 +50,7 @@ public enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
     }
 
     /// The meaning in one line.
-    public var summary: String {
+    package var summary: String {
         switch self {
         case .ignoreAt: "score at which a peer's gossip is dropped and its requests are throttled"
         case .serveAgainAt: "score at which an ignored peer is served again"
@@ -78,7 +78,7 @@ public enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
     }
 
     /// The valid values. None makes arithmetic on nanoseconds overflow.
-    public var range: ClosedRange<Int> {
+    package var range: ClosedRange<Int> {
         switch self {
         case .pointSeconds: 1...3_600
         case .firstBanSeconds, .longestBanSeconds: 1...31_536_000

@@ -12,7 +12,7 @@ extension ReputationTable {
     /// Parses a table. Omitted entries have their default values.
     ///
     /// - Throws: the first problem, with its line.
-    public init(text: String) throws(ReputationTableError) {
+    package init(text: String) throws(ReputationTableError) {
         self = .standard
         var seen = Set<String>()
         // `isNewline` covers CR LF too.
@@ -89,7 +89,7 @@ extension ReputationTable {
 
 extension ReputationTable: CustomStringConvertible {
     /// The complete table in the format that `init(text:)` reads.
-    public var description: String {
+    package var description: String {
         var lines = ["# offence NAME POINTS fact|judgement"]
         for offence in Offence.allCases {
             let rule = self[offence]

@@ -1,20 +1,20 @@
-public import DevP2P
+package import DevP2P
 
 /// The peer scoring rules: points for offences and merits, and score thresholds. A file can override any of them.
 ///
 /// A node's score is the sum of its offence points, and decays by one point every `pointSeconds`. Merits don't affect
 /// the score; they only protect the most useful peers from rotation.
-public struct ReputationTable: Hashable, Sendable {
+package struct ReputationTable: Hashable, Sendable {
     /// The penalty for an offence.
-    public struct Rule: Hashable, Sendable {
+    package struct Rule: Hashable, Sendable {
         /// The points that one offence adds to the score.
-        public var points: Int
+        package var points: Int
         /// Whether the offence is subjective (a `judgement` in table files) rather than provable (a `fact`): it depends
         /// on this node's clock, view of the chain, network link or limits. A subjective rule can remove only a limited
         /// share of peers per time window.
-        public var isSubjective: Bool
+        package var isSubjective: Bool
         /// The disconnect reason that is sent if the peer is disconnected for the offence.
-        public let reason: DisconnectReason
+        package let reason: DisconnectReason
 
         init(_ points: Int, isSubjective: Bool, _ reason: DisconnectReason) {
             self.points = points
@@ -28,7 +28,7 @@ public struct ReputationTable: Hashable, Sendable {
     private var settings: [ReputationSetting: Int]
 
     /// The default table.
-    public static let standard = ReputationTable()
+    package static let standard = ReputationTable()
 
     private init() {
         rules = Dictionary(uniqueKeysWithValues: Offence.allCases.map { ($0, Self.rule(for: $0)) })
@@ -37,19 +37,19 @@ public struct ReputationTable: Hashable, Sendable {
     }
 
     /// The rule for an offence.
-    public subscript(offence: Offence) -> Rule {
+    package subscript(offence: Offence) -> Rule {
         get { rules[offence] ?? Self.rule(for: offence) }
         set { rules[offence] = newValue }
     }
 
     /// The points of a merit.
-    public subscript(merit: Merit) -> Int {
+    package subscript(merit: Merit) -> Int {
         get { merits[merit] ?? Self.points(for: merit) }
         set { merits[merit] = newValue }
     }
 
     /// The value of a setting.
-    public subscript(setting: ReputationSetting) -> Int {
+    package subscript(setting: ReputationSetting) -> Int {
         get { settings[setting] ?? setting.standard }
         set { settings[setting] = newValue }
     }

@@ -1,7 +1,7 @@
 /// An error in a reputation table file.
-public struct ReputationTableError: Error, Hashable, Sendable {
+package struct ReputationTableError: Error, Hashable, Sendable {
     /// What is wrong with a line, or with the table.
-    public enum Problem: Hashable, Sendable {
+    package enum Problem: Hashable, Sendable {
         /// The first word is none of `offence`, `merit` and `setting`.
         case unknownKeyword(String)
         /// No offence, merit or setting has this name.
@@ -19,14 +19,14 @@ public struct ReputationTableError: Error, Hashable, Sendable {
     }
 
     /// The line number, starting at 1; nil if settings on several lines contradict each other.
-    public let line: Int?
+    package let line: Int?
     /// What is wrong.
-    public let problem: Problem
+    package let problem: Problem
 }
 
 extension ReputationTableError: CustomStringConvertible {
     /// One line for the operator.
-    public var description: String {
+    package var description: String {
         let text =
             switch problem {
             case .unknownKeyword(let word): "unknown keyword '\(word)'; expected offence, merit or setting"

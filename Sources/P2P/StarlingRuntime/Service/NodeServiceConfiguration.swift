@@ -1,4 +1,4 @@
-public import DevP2P
+package import DevP2P
 public import Logging
 public import NodeCore
 package import NodeRecord
@@ -43,7 +43,7 @@ public struct NodeServiceConfiguration: Sendable {
     /// The logger. Only local discovery and a `P2PNode`'s message problems are above `debug`. The node never logs payloads or keys.
     public var logger = Logger(label: "starling.node")
     /// The per-connection timeouts and buffer sizes.
-    public var connectionLimits = ConnectionLimits.standard
+    package var connectionLimits = ConnectionLimits.standard
 
     /// Creates a configuration that listens on all interfaces, on the ports given in `node`.
     public init(node: NodeConfiguration) { self.node = node }

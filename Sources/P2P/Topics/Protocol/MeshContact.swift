@@ -1,21 +1,21 @@
-public import Primitives
-public import RLP
+package import Primitives
+package import RLP
 
 /// The address and key of a node that a peer suggests in a prune (gossipsub's peer exchange): `[ip, port, key]`.
-public struct MeshContact: Hashable, Sendable {
+package struct MeshContact: Hashable, Sendable {
     /// IP address and TCP port.
-    public var endpoint: Endpoint
+    package var endpoint: Endpoint
     /// The node's static public key.
-    public var publicKey: PublicKey
+    package var publicKey: PublicKey
 
-    public init(endpoint: Endpoint, publicKey: PublicKey) {
+    package init(endpoint: Endpoint, publicKey: PublicKey) {
         self.endpoint = endpoint
         self.publicKey = publicKey
     }
 }
 
 extension MeshContact: RLPEncodable, RLPDecodable {
-    public func encode(to writer: inout RLPWriter) {
+    package func encode(to writer: inout RLPWriter) {
         writer.list { list in
             list.write(endpoint.ip.bytes)
             list.write(endpoint.port)
@@ -24,7 +24,7 @@ extension MeshContact: RLPEncodable, RLPDecodable {
     }
 
     /// - Throws: also for an IPv4 address in the form of an IPv6 address.
-    public init(from reader: inout RLPReader) throws(RLPError) {
+    package init(from reader: inout RLPReader) throws(RLPError) {
         var list = try reader.readList()
         let bytes = try list.readBytes()
         // An IPv4 address in the form of an IPv6 address is not canonical.

@@ -1,19 +1,19 @@
-public import RLP
+package import RLP
 
 /// The content of a prune besides its topic: the last two fields of the message, `seconds, [contact, …]`.
-public struct MeshPrune: Hashable, Sendable {
+package struct MeshPrune: Hashable, Sendable {
     /// The backoff in seconds, during which the receiver must not graft.
-    public var seconds: UInt64
+    package var seconds: UInt64
     /// Other subscribers that the receiver may try instead.
-    public var contacts: [MeshContact]
+    package var contacts: [MeshContact]
 
-    public init(seconds: UInt64, contacts: [MeshContact] = []) {
+    package init(seconds: UInt64, contacts: [MeshContact] = []) {
         self.seconds = seconds
         self.contacts = contacts
     }
 
     /// Appends the two fields to the list of a message.
-    public func encodeFields(to list: inout RLPWriter) {
+    package func encodeFields(to list: inout RLPWriter) {
         list.write(seconds)
         list.write(list: contacts)
     }
@@ -21,7 +21,7 @@ public struct MeshPrune: Hashable, Sendable {
     /// Reads the two fields from the list of a message.
     ///
     /// - Throws: `tooMany` for more than `TopicLimits.maxContacts` contacts.
-    public init(fieldsFrom list: inout RLPReader) throws(RLPError) {
+    package init(fieldsFrom list: inout RLPReader) throws(RLPError) {
         seconds = try list.read()
         contacts = try list.readList(limit: TopicLimits.maxContacts)
     }

@@ -1,7 +1,7 @@
 import Chain
 public import DevP2P
-public import EthWire
-public import Gossip
+package import EthWire
+package import Gossip
 public import SansIO
 import Topics
 
@@ -17,10 +17,10 @@ public struct OutgoingMessage: Sendable {
     public let now: Instant
 
     /// The id, if it is a message of `eth`; else nil.
-    public var ethID: EthMessageID? { capability.name == "eth" ? EthMessageID(rawValue: message.id) : nil }
+    package var ethID: EthMessageID? { capability.name == "eth" ? EthMessageID(rawValue: message.id) : nil }
 
     /// The id, if it is a message of `blocks/1`; else nil.
-    public var blocksID: BlocksMessageID? {
+    package var blocksID: BlocksMessageID? {
         capability == BlockGossip.name ? BlocksMessageID(rawValue: message.id) : nil
     }
 
@@ -47,13 +47,13 @@ public struct OutgoingMessage: Sendable {
     }
 
     /// The decoded message, if it is one of `eth`; else nil.
-    public var eth: EthMessage? {
+    package var eth: EthMessage? {
         guard capability.name == "eth", let rlp = message.rlp else { return nil }
         return try? EthMessage(id: message.id, payload: rlp[...], version: capability.version)
     }
 
     /// The decoded message, if it is one of `blocks/1`; else nil.
-    public var blocks: BlocksMessage? {
+    package var blocks: BlocksMessage? {
         guard capability == BlockGossip.name, let rlp = message.rlp else { return nil }
         return try? BlocksMessage(id: message.id, payload: rlp[...])
     }
@@ -71,7 +71,7 @@ public struct OutgoingMessage: Sendable {
     }
 
     /// Another message of `eth` to send instead.
-    public func replaced(by eth: EthMessage) -> OutboundMessage {
+    package func replaced(by eth: EthMessage) -> OutboundMessage {
         OutboundMessage(eth, version: capability.version, capability: message.capability)
     }
 
@@ -110,17 +110,17 @@ public struct IncomingMessage: Sendable {
     public let now: Instant
 
     /// The id, if it is a message of `eth`; else nil.
-    public var ethID: EthMessageID? { capability.name == "eth" ? EthMessageID(rawValue: id) : nil }
+    package var ethID: EthMessageID? { capability.name == "eth" ? EthMessageID(rawValue: id) : nil }
     /// The id, if it is a message of `blocks/1`; else nil.
-    public var blocksID: BlocksMessageID? { capability == BlockGossip.name ? BlocksMessageID(rawValue: id) : nil }
+    package var blocksID: BlocksMessageID? { capability == BlockGossip.name ? BlocksMessageID(rawValue: id) : nil }
 
     /// The decoded message, if it is one of `eth`; else nil.
-    public var eth: EthMessage? {
+    package var eth: EthMessage? {
         capability.name == "eth" ? try? EthMessage(id: id, payload: payload[...], version: capability.version) : nil
     }
 
     /// The decoded message, if it is one of `blocks/1`; else nil.
-    public var blocks: BlocksMessage? {
+    package var blocks: BlocksMessage? {
         capability == BlockGossip.name ? try? BlocksMessage(id: id, payload: payload[...]) : nil
     }
 }
