@@ -32,10 +32,17 @@ let packages = [
     "Tracing": "swift-distributed-tracing", "InMemoryTracing": "swift-distributed-tracing",
 ]
 
+/// A Swift module is `Starling` plus its directory's name, so that it can't collide with a user's. This file names modules by directory.
+/// C modules, programs and the umbrella module have no prefix.
+func moduleName(_ directory: String) -> String {
+    let isC = directory.first == "C" && directory.dropFirst().first?.isUppercase == true
+    return isC || directory == "Starling" || directory.first?.isLowercase == true ? directory : "Starling" + directory
+}
+
 /// - Parameter names: module names, separated by spaces.
 func dependencies(_ names: String) -> [Target.Dependency] {
     names.split(separator: " ").map(String.init).map { name in
-        packages[name].map { .product(name: name, package: $0) } ?? .target(name: name)
+        packages[name].map { .product(name: name, package: $0) } ?? .target(name: moduleName(name))
     }
 }
 
@@ -43,7 +50,9 @@ func dependencies(_ names: String) -> [Target.Dependency] {
 func layer(_ name: String, _ modules: [Target]) -> [Target] {
     for module in modules {
         module.path = "Sources/\(name)/\(module.name)"
-        guard alwaysOptimized.contains(module.name) else { continue }
+        let isOptimized = alwaysOptimized.contains(module.name)
+        module.name = moduleName(module.name)
+        guard isOptimized else { continue }
         if module.swiftSettings == nil {
             module.cSettings = [.unsafeFlags(["-O2"], .when(configuration: .debug))]
         } else {
@@ -102,14 +111,16 @@ let core = layer(
         .target(name: "CKeccak"),
         .target(name: "CSpawn"),
         .target(name: "CText"),
-        module("StarlingLibC"),
+        module("LibC"),
         module("Primitives", "CText"),
-        module("SansIO", "CText HeapModule DequeModule"),
+        module("SansIO", "CText DequeModule HeapModule"),
         module("JSONText"),
         module("KeyValue", "Primitives"),
         module("RLP", "Primitives"),
         module("EthCrypto", "CSecp256k1 CLibCrypto CKeccak Primitives"),
-        module("Files", "Primitives CSpawn StarlingLibC"),
+        module("Files", "CSpawn LibC Primitives"),
+        .target(name: "CEmbedded", exclude: ["WordLists"], cSettings: commit),
+        module("Assets", "CEmbedded"),
     ])
 
 /// The networking stack, which needs no chain.
@@ -122,28 +133,26 @@ let p2p = layer(
         module("Discovery", "Primitives SansIO RLP EthCrypto NodeRecord"),
         module("NodeLists", "Primitives SansIO EthCrypto NodeRecord"),
         module("Topics", "Primitives SansIO RLP EthCrypto DevP2P DequeModule"),
-        module("StarlingMessaging", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P DequeModule"),
-        module("Sidecar", "Primitives DevP2P"),
-        module("StarlingSockets", "Primitives SansIO KeyValue DevP2P"),
-        module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P StarlingAdmission"),
-        module("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
-        module("StarlingAdmission", "Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P"),
+        module("Messaging", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P DequeModule"),
+        module("CapabilityPlugins", "Primitives DevP2P"),
+        module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Admission"),
+        module("NAT", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
+        module("Admission", "Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P"),
         module("Faults", "SansIO DequeModule"),
         module(
             "NodeCore",
             """
-            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook Reach \
-            StarlingAdmission StarlingSockets DequeModule
+            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook NAT Admission \
+            DequeModule
             """),
         .target(name: "CResolver", linkerSettings: [.linkedLibrary("resolv")]),
         .target(name: "CRouters"),
         .target(name: "CCurl"),
         module(
-            "StarlingRuntime",
+            "Runtime",
             """
-            Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
-            StarlingAdmission StarlingSockets CRouters CCurl Faults NodeCore Files Logging NIOCore NIOPosix \
-            StarlingLibC DequeModule
+            LibC Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P Discovery NodeLists CapabilityPlugins \
+            NAT Admission Faults NodeCore CResolver CRouters CCurl DequeModule Logging NIOCore NIOPosix
             """),
     ])
 
@@ -154,31 +163,34 @@ let chain = layer(
         .target(name: "CFields"),
         // The file is compiled into the binary.
         .target(name: "CTrustedSetup", exclude: ["README.md", "trusted-setup"]),
-        module("Curves", "CFields CTrustedSetup Primitives EthCrypto"),
-        module("Chain", "Primitives RLP EthCrypto Curves"),
-        module("Trie", "Primitives RLP EthCrypto Chain"),
-        module("Storage", "Primitives KeyValue RLP EthCrypto Chain Trie"),
-        module("EVM", "Primitives RLP EthCrypto Curves Chain"),
-        module("Execution", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EVM"),
-        module("Applications", "Primitives EthCrypto Chain Execution"),
+        module("Curves", "Primitives EthCrypto CFields CTrustedSetup"),
+        module("Blocks", "Primitives RLP EthCrypto Curves"),
+        module("Trie", "Primitives RLP EthCrypto Blocks"),
+        module("Storage", "Primitives KeyValue RLP EthCrypto Blocks Trie"),
+        module("EVM", "Primitives RLP EthCrypto Curves Blocks"),
+        module("Execution", "Primitives KeyValue RLP EthCrypto Blocks Trie Storage EVM"),
+        module("Applications", "Primitives EthCrypto Blocks Execution"),
+        system("CRocksDB", pkgConfig: "rocksdb", apt: "librocksdb-dev"),
+        module("RocksStore", "LibC KeyValue Files CRocksDB"),
+        module("Genesis", "Primitives JSONText RLP EthCrypto Files Assets NodeRecord NodeLists Blocks Execution"),
     ])
 
 /// Block production, validation and fork choice.
 let consensus = layer(
     "Consensus",
     [
-        module("ConsensusPort", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution DevP2P"),
-        module("BlockImport", "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution ConsensusPort"),
+        module("ConsensusAPI", "Primitives SansIO KeyValue RLP EthCrypto DevP2P Blocks Storage Execution"),
+        module("BlockImport", "Primitives SansIO KeyValue RLP EthCrypto Blocks Trie Storage Execution ConsensusAPI"),
         module(
-            "Clique", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort", publicOnly: true),
+            "Clique", "Primitives SansIO KeyValue RLP EthCrypto DevP2P Blocks Storage ConsensusAPI", publicOnly: true),
         module(
-            "QBFT", "Primitives SansIO KeyValue RLP EthCrypto Chain Storage DevP2P ConsensusPort BlockImport",
+            "QBFT", "Primitives SansIO KeyValue RLP EthCrypto DevP2P Blocks Storage ConsensusAPI BlockImport",
             publicOnly: true),
         module(
-            "Consensus",
+            "Engines",
             """
-            Primitives SansIO JSONText KeyValue RLP EthCrypto Chain Storage Execution DevP2P ConsensusPort BlockImport \
-            Clique QBFT
+            Primitives SansIO JSONText KeyValue RLP EthCrypto DevP2P Blocks Storage Execution ConsensusAPI \
+            BlockImport Clique QBFT
             """),
     ])
 
@@ -186,48 +198,31 @@ let consensus = layer(
 let client = layer(
     "Client",
     [
-        module("EthWire", "Primitives RLP EthCrypto Chain DevP2P"),
-        module("Gossip", "Primitives SansIO RLP EthCrypto Chain Execution DevP2P EthWire Topics DequeModule"),
+        module("EthWire", "Primitives RLP EthCrypto DevP2P Blocks"),
+        module("Gossip", "Primitives SansIO RLP EthCrypto DevP2P Topics Blocks Execution EthWire DequeModule"),
         module(
             "Sync",
             """
-            Primitives SansIO KeyValue RLP EthCrypto DevP2P Chain Trie Storage Execution ConsensusPort BlockImport \
+            Primitives SansIO KeyValue RLP EthCrypto DevP2P Blocks Trie Storage Execution ConsensusAPI BlockImport \
             EthWire DequeModule
             """),
         module(
             "EthNode",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord DevP2P EthWire Topics \
-            Consensus Gossip Sync NodeCore DequeModule
-            """),
-        system("CRocksDB", pkgConfig: "rocksdb", apt: "librocksdb-dev"),
-        module("RocksStore", "CRocksDB KeyValue Files StarlingLibC"),
-        module(
-            "BlockFiles",
-            """
-            CLibCrypto CSnappy StarlingLibC Primitives KeyValue RLP EthCrypto Files Chain Trie Storage ConsensusPort \
-            BlockImport
-            """),
-        module("StarlingSnapshots", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EthWire Sync Files"),
-        .target(name: "CEmbedded", exclude: ["WordLists"], cSettings: commit),
-        module("StarlingAssets", "CEmbedded"),
-        module(
-            "Networks",
-            """
-            Primitives JSONText RLP EthCrypto Chain Execution NodeRecord NodeLists Files StarlingAssets
-            """),
-        module("NodeNIO", "Primitives NodeRecord DevP2P EthWire StarlingRuntime"),
-        module(
-            "StarlingPlugins",
-            """
-            StarlingLibC Primitives SansIO RLP EthCrypto DevP2P Sidecar NodeCore StarlingRuntime Chain Storage \
-            Execution Applications Consensus EthNode NIOCore NIOPosix
+            Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P Topics NodeCore Blocks Storage Execution \
+            Engines EthWire Gossip Sync DequeModule
             """),
         module(
-            "EthService",
+            "Plugins",
             """
-            StarlingLibC Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P Discovery PeerBook Faults \
-            NodeCore StarlingRuntime Chain Storage Execution Consensus Gossip EthNode NIOCore
+            LibC Primitives SansIO RLP EthCrypto DevP2P CapabilityPlugins NodeCore Runtime Blocks Storage Execution \
+            Applications Engines EthNode NIOCore NIOPosix
+            """),
+        module(
+            "EthRuntime",
+            """
+            LibC Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P Discovery PeerBook Faults NodeCore \
+            Runtime Blocks Storage Execution Engines EthWire Gossip EthNode NIOCore
             """),
     ])
 
@@ -235,58 +230,44 @@ let client = layer(
 let rpc = layer(
     "RPC",
     [
+        module("HTTP", "LibC Primitives SansIO Runtime DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket"),
         module(
-            "StarlingHTTP",
+            "JSONRPC",
             """
-            Primitives SansIO StarlingRuntime DequeModule Logging NIOCore NIOHTTP1 NIOPosix NIOWebSocket StarlingLibC
+            LibC Primitives SansIO JSONText KeyValue EthCrypto Files NodeRecord DevP2P NodeCore Runtime Blocks \
+            Storage Execution Applications Gossip Sync EthNode HTTP NIOCore NIOHTTP1 NIOPosix
             """),
         module(
-            "StarlingBrowserPeers", "Primitives StarlingAssets StarlingRuntime StarlingHTTP NIOCore NIOHTTP1",
-            exclude: ["Browser"]),
-        module(
-            "StarlingJSONRPC",
+            "EthRPC",
             """
-            StarlingLibC Primitives SansIO JSONText KeyValue EthCrypto Files NodeRecord StarlingSockets NodeCore \
-            StarlingRuntime Chain Storage Execution Applications Gossip Sync EthNode StarlingHTTP NIOCore NIOPosix \
-            NIOHTTP1
+            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P NodeCore Runtime Blocks Trie Storage \
+            EVM Execution Applications Engines Gossip Sync EthNode Plugins EthRuntime HTTP JSONRPC Logging NIOPosix
+            """),
+        module("TraceRPC", "Primitives SansIO KeyValue RLP EthCrypto Blocks Storage EVM Execution JSONRPC EthRPC"),
+        module(
+            "EngineAPI",
+            """
+            Primitives SansIO KeyValue RLP EthCrypto Assets Blocks Trie Storage Execution Engines Gossip EthNode \
+            Plugins EthRuntime HTTP JSONRPC EthRPC NIOHTTP1 NIOPosix
             """),
         module(
-            "StarlingEthRPC",
+            "DevChain",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P NodeCore StarlingRuntime Chain Trie \
-            Storage EVM Execution Applications Consensus Gossip Sync EthNode StarlingPlugins EthService StarlingHTTP \
-            StarlingJSONRPC Logging NIOPosix
+            Primitives KeyValue EthCrypto Runtime Blocks Storage Execution Engines Gossip EthNode EthRuntime JSONRPC \
+            EthRPC DequeModule
             """),
         module(
-            "StarlingTraceRPC",
+            "Monitoring",
             """
-            Primitives SansIO RLP EthCrypto KeyValue Chain Storage EVM Execution StarlingJSONRPC StarlingEthRPC
-            """),
-        module(
-            "StarlingEngineAPI",
-            """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution Consensus Gossip EthNode \
-            StarlingAssets StarlingPlugins EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC NIOHTTP1 NIOPosix
-            """),
-        module(
-            "StarlingDevChain",
-            """
-            Primitives KeyValue EthCrypto StarlingRuntime Chain Storage Execution Consensus Gossip EthNode EthService \
-            StarlingJSONRPC StarlingEthRPC DequeModule
-            """),
-        module(
-            "StarlingMonitoring",
-            """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
-            Discovery StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
-            StarlingRuntime EthWire Logging NIOCore NIOHTTP1 StarlingLibC
+            LibC Primitives SansIO KeyValue RLP EthCrypto Files Assets NodeRecord DevP2P Discovery PeerBook NAT \
+            Admission NodeCore Runtime Blocks Storage EthWire Gossip Sync EthNode EthRuntime HTTP JSONRPC \
+            DequeModule Logging NIOCore NIOHTTP1
             """, exclude: ["Dashboard/Page"]),
         module(
             "NodeRPC",
             """
-            Primitives SansIO StarlingRuntime Chain Consensus StarlingPlugins EthService StarlingHTTP StarlingJSONRPC \
-            StarlingEthRPC StarlingTraceRPC StarlingEngineAPI StarlingDevChain StarlingMonitoring Logging NIOCore \
-            NIOHTTP1
+            Primitives SansIO Runtime Blocks Engines Plugins EthRuntime HTTP JSONRPC EthRPC TraceRPC EngineAPI \
+            DevChain Monitoring Logging NIOCore NIOHTTP1
             """),
     ])
 
@@ -294,84 +275,84 @@ let rpc = layer(
 let extensions = layer(
     "Extensions",
     [
+        module("BrowserPeers", "Primitives Assets Runtime HTTP NIOCore NIOHTTP1", exclude: ["Browser"]),
         .target(name: "CQUIC"),
         module(
-            "StarlingQUIC",
-            """
-            CQUIC CLibCrypto Primitives SansIO RLP EthCrypto NodeRecord DevP2P StarlingRuntime Logging NIOCore NIOPosix
-            """),
-        module("StarlingBencode", "CLibCrypto Primitives"),
-        module(
-            "StarlingTorrent",
-            "Primitives SansIO KeyValue NodeRecord DevP2P StarlingSockets StarlingBencode DequeModule"),
-        module(
-            "StarlingDHT",
-            "CLibCrypto Primitives SansIO NodeRecord DevP2P Discovery StarlingSockets StarlingBencode DequeModule"),
-        module(
-            "StarlingContent", "Primitives SansIO DevP2P StarlingSockets StarlingBencode StarlingTorrent StarlingDHT"),
-        module(
-            "StarlingBitTorrent",
-            """
-            Primitives KeyValue EthCrypto DevP2P StarlingBencode StarlingTorrent StarlingDHT \
-            StarlingContent NodeCore Files StarlingRuntime
-            """),
+            "QUIC",
+            "CLibCrypto Primitives SansIO RLP EthCrypto NodeRecord DevP2P Runtime CQUIC Logging NIOCore NIOPosix"),
+        module("Bencode", "CLibCrypto Primitives"),
+        module("Torrent", "Primitives SansIO KeyValue NodeRecord DevP2P Bencode DequeModule"),
+        module("DHT", "CLibCrypto Primitives SansIO NodeRecord DevP2P Discovery Bencode DequeModule"),
+        module("BitTorrent", "Primitives SansIO KeyValue EthCrypto Files DevP2P NodeCore Runtime Bencode Torrent DHT"),
         system("CISAL", pkgConfig: "libisal", apt: "libisal-dev"),
-        module("StarlingArchives", "CISAL CLibCrypto Primitives EthCrypto NodeRecord Files StarlingLibC"),
         module(
-            "StarlingHistory",
+            "Archives",
             """
-            Primitives SansIO KeyValue EthCrypto Files DevP2P StarlingSockets StarlingRuntime Chain Storage \
-            ConsensusPort BlockImport BlockFiles StarlingSnapshots StarlingBencode StarlingTorrent StarlingDHT \
-            StarlingBitTorrent StarlingArchives
+            CLibCrypto CSnappy LibC Primitives KeyValue RLP EthCrypto Files NodeRecord Blocks Trie Storage \
+            ConsensusAPI BlockImport EthWire Sync CISAL
             """),
-        module("StarlingCrypto", "CSecp256k1 CLibCrypto Primitives EthCrypto Curves"),
         module(
-            "StarlingServices",
+            "History",
             """
-            Primitives SansIO StarlingRuntime Storage EthNode StarlingHTTP StarlingJSONRPC StarlingEthRPC \
-            StarlingMonitoring NodeRPC CoreMetrics ServiceLifecycle Tracing
+            Primitives SansIO KeyValue EthCrypto Files DevP2P Runtime Blocks Storage ConsensusAPI BlockImport \
+            Bencode Torrent DHT BitTorrent Archives
+            """),
+        module("Crypto", "CSecp256k1 CLibCrypto Primitives EthCrypto Curves"),
+        module(
+            "Services",
+            """
+            Primitives SansIO Runtime Storage EthNode HTTP JSONRPC EthRPC Monitoring NodeRPC CoreMetrics \
+            ServiceLifecycle Tracing
+            """),
+        module(
+            "Recording",
+            """
+            LibC Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord RLPx DevP2P Discovery NodeLists PeerBook \
+            NAT Admission NodeCore Runtime Blocks Storage Execution Genesis Engines Gossip Sync EthNode Bencode \
+            Torrent DHT BitTorrent
             """),
     ])
 
 /// Nodes on virtual links, and replay of recorded nodes.
-let simulation = layer(
-    "Simulation",
+let lab = layer(
+    "Lab",
     [
-        module("Links", "SansIO Faults HeapModule"),
-        module("Swarm", "Primitives SansIO EthCrypto NodeRecord DevP2P Discovery Topics PeerBook Gossip Faults Links"),
+        module("VirtualNetwork", "SansIO Faults HeapModule"),
         module(
-            "StarlingLab",
+            "Models",
+            "Primitives SansIO EthCrypto NodeRecord DevP2P Discovery Topics PeerBook Faults Gossip VirtualNetwork"),
+        module(
+            "Lab",
             """
-            Primitives SansIO JSONText KeyValue RLP EthCrypto Discovery PeerBook Reach StarlingAdmission Faults \
-            NodeCore Curves Chain Storage ConsensusPort Clique QBFT Consensus Gossip EthNode Networks Links \
-            DequeModule
+            Primitives SansIO JSONText KeyValue RLP EthCrypto Discovery PeerBook NAT Admission Faults NodeCore \
+            Curves Blocks Storage Genesis ConsensusAPI Clique QBFT Engines Gossip EthNode VirtualNetwork DequeModule
             """),
         module(
             "Simulator",
             """
-            Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P Discovery NodeLists Topics StarlingSockets \
-            PeerBook Reach Faults NodeCore Chain Trie Storage EthWire Gossip Sync EthNode Links DequeModule
+            Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P Discovery NodeLists Topics PeerBook NAT \
+            Faults NodeCore Blocks Trie Storage EthWire Gossip Sync EthNode VirtualNetwork DequeModule
             """),
         .target(name: "CGuard"),
         module(
-            "Trials",
+            "Fuzzer",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution DevP2P Consensus EthNode Links \
+            Primitives SansIO KeyValue RLP EthCrypto DevP2P Blocks Storage Execution Engines EthNode VirtualNetwork \
             Simulator CGuard DequeModule
             """),
         module(
             "Scenarios",
             """
-            Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P Discovery PeerBook Reach StarlingAdmission \
-            Faults NodeCore Chain Storage Execution Consensus Gossip Sync EthNode StarlingAssets Networks Links \
-            StarlingLab Simulator Trials
+            Primitives SansIO KeyValue EthCrypto Files Assets NodeRecord DevP2P Discovery PeerBook NAT Admission \
+            Faults NodeCore Blocks Storage Execution Genesis Engines Gossip Sync EthNode VirtualNetwork Lab \
+            Simulator Fuzzer
             """),
         module(
-            "Recording",
+            "Cluster",
             """
-            StarlingLibC Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord RLPx DevP2P Discovery NodeLists \
-            StarlingSockets PeerBook Reach StarlingAdmission NodeCore StarlingRuntime Chain Storage Execution \
-            Consensus Gossip Sync EthNode Networks StarlingBencode StarlingTorrent StarlingDHT StarlingContent
+            LibC Primitives SansIO EthCrypto Files Assets NodeRecord Discovery PeerBook Admission Faults NodeCore \
+            Runtime Blocks Storage EVM Execution Applications Genesis Engines EthNode EthRuntime JSONRPC EthRPC \
+            Monitoring NodeRPC QUIC VirtualNetwork Lab
             """),
     ])
 
@@ -383,107 +364,84 @@ let cli = layer(
         .target(name: "CAllocator"),
         .target(name: "CHostLookups"),
         module(
-            "Cluster",
-            """
-            StarlingLibC Primitives SansIO EthCrypto Files NodeRecord Discovery PeerBook StarlingAdmission Faults \
-            NodeCore StarlingRuntime Chain Storage EVM Execution Applications Consensus EthNode StarlingAssets \
-            Networks EthService StarlingJSONRPC StarlingEthRPC StarlingMonitoring NodeRPC StarlingQUIC Links \
-            StarlingLab
-            """),
-        module(
             "CommandSupport",
             """
-            Primitives SansIO EthCrypto Files DevP2P Applications Consensus Sync StarlingAssets StarlingPlugins \
-            StarlingJSONRPC CSodium ArgumentParser
+            Primitives SansIO EthCrypto Files Assets DevP2P Applications Engines Sync Plugins JSONRPC CSodium \
+            ArgumentParser
             """),
         module(
             "NodeCommands",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists Sidecar PeerBook \
-            Reach StarlingAdmission Faults NodeCore StarlingRuntime Chain Storage Execution Applications ConsensusPort \
-            Consensus Gossip Sync EthNode RocksStore BlockFiles StarlingSnapshots StarlingAssets Networks \
-            StarlingPlugins EthService StarlingHTTP StarlingBrowserPeers StarlingJSONRPC StarlingEthRPC \
-            StarlingEngineAPI StarlingDevChain StarlingMonitoring NodeRPC StarlingQUIC StarlingBitTorrent \
-            StarlingArchives StarlingHistory Recording CommandSupport ArgumentParser Logging
-            """),
-        module(
-            "ClusterCommands",
-            """
-            Primitives SansIO Files NodeRecord Sidecar Faults StarlingRuntime Chain Consensus StarlingPlugins \
-            EthService StarlingQUIC Links StarlingLab Trials Scenarios Cluster CommandSupport NodeCommands \
-            ArgumentParser
+            Primitives SansIO KeyValue RLP EthCrypto Files Assets NodeRecord DevP2P Discovery NodeLists \
+            CapabilityPlugins PeerBook NAT Admission Faults NodeCore Runtime Blocks Storage Execution Applications \
+            RocksStore Genesis ConsensusAPI Engines Gossip Sync EthNode Plugins EthRuntime HTTP JSONRPC EthRPC \
+            EngineAPI DevChain Monitoring NodeRPC BrowserPeers QUIC BitTorrent Archives History Recording \
+            CommandSupport ArgumentParser Logging
             """),
         module(
             "LabCommands",
             """
-            Primitives SansIO KeyValue EthCrypto Files DevP2P PeerBook Faults NodeCore StarlingRuntime Chain Storage \
-            Consensus EthNode Networks EthService Links Swarm StarlingLab Simulator Trials Scenarios Recording Cluster \
-            CommandSupport NodeCommands ClusterCommands ArgumentParser Logging
+            Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P CapabilityPlugins PeerBook Faults NodeCore \
+            Runtime Blocks Storage Genesis Engines EthNode Plugins EthRuntime QUIC Recording VirtualNetwork Models \
+            Lab Simulator Fuzzer Scenarios Cluster CommandSupport NodeCommands ArgumentParser Logging
             """),
         module(
             "ToolCommands",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists PeerBook \
-            StarlingAdmission NodeCore StarlingRuntime Chain Storage Execution Applications Consensus EthWire Sync \
-            EthNode RocksStore StarlingAssets Networks NodeNIO EthService StarlingJSONRPC StarlingEngineAPI \
-            StarlingMonitoring StarlingBitTorrent StarlingArchives Trials Cluster CommandSupport NodeCommands \
-            ArgumentParser
+            Primitives SansIO KeyValue RLP EthCrypto Files Assets NodeRecord DevP2P Discovery NodeLists PeerBook \
+            Admission NodeCore Runtime Blocks Storage Execution Applications RocksStore Genesis Engines EthWire Sync \
+            EthNode EthRuntime JSONRPC EngineAPI Monitoring BitTorrent Archives Fuzzer Cluster CommandSupport \
+            NodeCommands ArgumentParser
             """),
         module(
             "Commands",
             """
-            Files DevP2P CResolver StarlingRuntime Applications Consensus EthService StarlingJSONRPC CAllocator \
-            CHostLookups Cluster CommandSupport NodeCommands ClusterCommands LabCommands ToolCommands ArgumentParser \
-            Logging
+            Files DevP2P CResolver Runtime Applications Engines EthRuntime JSONRPC Cluster CAllocator CHostLookups \
+            CommandSupport NodeCommands LabCommands ToolCommands ArgumentParser Logging
             """),
-        .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
+        .executableTarget(name: "Main", dependencies: dependencies("Commands"), swiftSettings: strict),
     ])
 
 /// The modules that users import.
 let products = layer(
     "Products",
     [
-        module("StarlingP2PService", "StarlingP2P ServiceLifecycle"),
+        module("P2PService", "P2P ServiceLifecycle"),
         module(
-            "StarlingP2P",
+            "P2P",
             """
-            Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P Discovery NodeLists StarlingMessaging Sidecar \
-            PeerBook Reach StarlingAdmission NodeCore Files StarlingRuntime Logging
+            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists Messaging \
+            CapabilityPlugins PeerBook NAT Admission NodeCore Runtime Logging
             """),
         module(
-            "StarlingChain",
+            "Chain",
             """
-            Chain Storage Execution Applications Consensus EthWire Gossip EthNode RocksStore Networks NodeNIO \
-            StarlingPlugins EthService StarlingP2P
+            Blocks Storage Execution Applications RocksStore Genesis Engines EthWire Gossip EthNode Plugins \
+            EthRuntime P2P
             """),
-        module(
-            "StarlingRPC",
-            """
-            StarlingHTTP StarlingBrowserPeers StarlingJSONRPC StarlingEthRPC StarlingTraceRPC StarlingEngineAPI \
-            StarlingDevChain StarlingMonitoring NodeRPC StarlingChain
-            """),
-        module("StarlingTesting", "Faults Links StarlingLab Simulator Trials StarlingP2P"),
-        module("Starling", "CommandSupport Commands StarlingP2P StarlingChain StarlingRPC StarlingTesting"),
+        module("RPC", "HTTP JSONRPC EthRPC TraceRPC EngineAPI DevChain Monitoring NodeRPC BrowserPeers Chain"),
+        module("Testing", "Faults VirtualNetwork Lab Simulator Fuzzer P2P"),
+        module("Starling", "CommandSupport Commands P2P Chain RPC Testing"),
     ])
 
 let examples = [
-    example("Calculator", executable: "starling-calculator", "StarlingP2P"),
-    example("Chat", executable: "chat", "StarlingP2P ArgumentParser"),
-    example("Cheques", executable: "starling-cheques", "StarlingChain ArgumentParser"),
+    example("Calculator", executable: "starling-calculator", "P2P"),
+    example("Chat", executable: "chat", "P2P ArgumentParser"),
+    example("Cheques", executable: "starling-cheques", "Chain ArgumentParser"),
     example("Crawler", executable: "crawler", "Starling ArgumentParser"),
-    example("GroupChat", executable: "starling-group-chat", "StarlingP2P"),
+    example("GroupChat", executable: "starling-group-chat", "P2P"),
     example("HotStuff", executable: "hotstuff", "Starling"),
     example("KeyValue", executable: "key-value", "Starling ArgumentParser"),
     example("Lottery", executable: "lottery", "Starling"),
-    example("Membership", executable: "starling-membership", "StarlingP2P StarlingCrypto ArgumentParser"),
+    example("Membership", executable: "starling-membership", "P2P Crypto ArgumentParser"),
     example("Names", executable: "names", "Starling"),
-    example("Onion", executable: "starling-onion", "StarlingP2P StarlingCrypto ArgumentParser"),
+    example("Onion", executable: "starling-onion", "P2P Crypto ArgumentParser"),
     example("OwnChain", executable: "own-chain", "Starling"),
     example("Rotation", executable: "rotation", "Starling"),
-    example("SecretSum", executable: "starling-secret-sum", "StarlingP2P"),
+    example("SecretSum", executable: "starling-secret-sum", "P2P"),
     example("Stake", executable: "stake", "Starling"),
-    example("StoreAndForward", executable: "starling-courier", "StarlingP2P ArgumentParser"),
-    example("UnixSocket", executable: "starling-unix-socket", "StarlingP2P NIOCore NIOPosix"),
+    example("StoreAndForward", executable: "starling-courier", "P2P ArgumentParser"),
+    example("UnixSocket", executable: "starling-unix-socket", "P2P NIOCore NIOPosix"),
 ]
 
 /// A program for the scripts in Tools and Tests.
@@ -494,14 +452,14 @@ func tool(_ name: String, path: String, _ imports: String, publicOnly: Bool = fa
 
 /// The programs that the test tiers run.
 let tools: [Target] = [
-    tool("starling-bench-messaging", path: "Tools/Benchmarks/Messaging", "StarlingP2P"),
+    tool("starling-bench-messaging", path: "Tools/Benchmarks/Messaging", "P2P"),
     tool(
         "starling-bench-state", path: "Tools/Benchmarks/State",
-        "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution RocksStore Networks"),
+        "Primitives SansIO KeyValue RLP EthCrypto Blocks Trie Storage Execution RocksStore Genesis"),
     tool(
         "starling-bench-floor", path: "Tools/Benchmarks/Floor",
-        "Primitives KeyValue RLP Chain Storage Execution Networks"),
-    tool("starling-exchange", path: "Tests/Library/Exchange", "StarlingP2P", publicOnly: true),
+        "Primitives KeyValue RLP Blocks Storage Execution Genesis"),
+    tool("starling-exchange", path: "Tests/Library/Exchange", "P2P", publicOnly: true),
 ]
 
 /// The program of Tools/bench, and its baselines in C.
@@ -509,112 +467,112 @@ let benchmarks: [Target] = [
     .target(
         name: "CBench", dependencies: dependencies("CKeccak CLibCrypto CSecp256k1 CSnappy"),
         path: "Tools/Benchmarks/Sources/CBench"),
-    tool("bench", path: "Tools/Benchmarks/Sources/bench", "CBench NodeRPC RocksStore StarlingQUIC"),
+    tool("bench", path: "Tools/Benchmarks/Sources/bench", "CBench NodeRPC RocksStore QUIC"),
 ]
 
 /// The directories of Tests match those of Sources.
 let testDirectories: KeyValuePairs<String, [Target]> = [
     "Support": [
-        fixtures("StarlingTestIO"),
-        fixtures("StarlingTestKernel", "NodeCore"),
-        fixtures("TestVectors", "JSONText StarlingTestIO"),
-        fixtures("TestChains", "Consensus"),
-        fixtures("EthereumTests", "Consensus TestVectors"),
+        fixtures("TestIO"),
+        fixtures("TestKernel", "NodeCore"),
+        fixtures("TestVectors", "JSONText TestIO"),
+        fixtures("TestChains", "Engines"),
+        fixtures("EthereumTests", "Engines TestVectors"),
         fixtures(
             "FuzzTargets",
-            "StarlingMessaging Sidecar EthNode StarlingHTTP StarlingQUIC StarlingHistory StarlingTestIO NIOEmbedded"),
+            "Messaging CapabilityPlugins EthNode HTTP QUIC History TestIO NIOEmbedded"),
     ],
     "Core": [
         tests("EthCryptoTests", "EthCrypto TestVectors"),
-        tests("FilesTests", "Files StarlingAssets TestVectors"),
-        tests("KeyValueTests", "SansIO RocksStore StarlingTestIO"),
+        tests("FilesTests", "Files Assets TestVectors"),
+        tests("KeyValueTests", "SansIO RocksStore TestIO"),
         tests("PrimitivesTests", "Primitives SansIO"),
         tests("RLPTests", "SansIO RLP TestVectors"),
     ],
     "P2P": [
-        tests("AdmissionTests", "StarlingAdmission"),
+        tests("AdmissionTests", "Admission"),
+        tests("CapabilityPluginsTests", "CapabilityPlugins"),
         tests("DevP2PTests", "DevP2P TestVectors"),
         tests("DiscoveryTests", "Discovery TestVectors"),
         tests("FaultsTests", "Faults"),
-        tests("NodeCoreTests", "NodeCore StarlingTestKernel"),
+        tests("NATTests", "NAT"),
+        tests("NodeCoreTests", "NodeCore TestKernel"),
         tests("NodeListsTests", "NodeLists TestVectors"),
-        tests(
-            "NodeNIOTests",
-            "NodeNIO StarlingPlugins EthService StarlingBrowserPeers StarlingQUIC TestVectors NIOEmbedded"),
         tests("NodeRecordTests", "NodeRecord TestVectors"),
         tests("PeerBookTests", "PeerBook TestVectors"),
         tests("RLPxTests", "RLPx TestVectors"),
-        tests("ReachTests", "Reach"),
-        tests("SidecarTests", "Sidecar"),
+        tests(
+            "RuntimeTests",
+            "EthRuntime Plugins BrowserPeers QUIC TestVectors NIOEmbedded"),
         tests("TopicsTests", "Topics"),
     ],
     "Chain": [
         tests("ApplicationsTests", "Applications"),
-        tests("ChainTests", "SansIO Trie TestVectors"),
+        tests("BlocksTests", "SansIO Trie TestVectors"),
         tests("CurvesTests", "Curves CFields"),
         tests("EVMTests", "EVM"),
         tests("ExecutionTests", "EthereumTests"),
+        tests("GenesisTests", "Engines Genesis TestVectors"),
         tests("StorageTests", "SansIO Storage"),
         tests("TrieTests", "SansIO Trie TestVectors"),
     ],
     "Consensus": [
-        tests("ChainImportTests", "Consensus Networks TestVectors"),
+        tests("ChainImportTests", "Engines Genesis TestVectors"),
         tests("ConsensusTests", "TestChains"),
-        tests("ProgramTests", "EthService StarlingPlugins Simulator TestVectors"),
+        tests("ProgramTests", "EthRuntime Plugins Simulator TestVectors"),
         tests("VotingTests", "hotstuff rotation stake", publicOnly: true),
     ],
     "Client": [
-        tests("BlockFilesTests", "BlockFiles Consensus Networks TestVectors"),
-        tests("EthNodeTests", "EthNode Networks Simulator TestVectors StarlingTestKernel"),
+        tests("EthNodeTests", "EthNode Genesis Simulator TestVectors TestKernel"),
         tests("EthWireTests", "EthWire TestVectors"),
         tests("FormatTests", "Commands TestVectors"),
         tests("FuzzReplayTests", "FuzzTargets TestVectors"),
         tests("GossipTests", "Gossip"),
-        tests("NetworksTests", "Consensus Networks TestVectors"),
-        tests("SigningTests", "EthService StarlingTestIO"),
-        tests("SnapshotTests", "StarlingSnapshots RocksStore StarlingTestIO"),
+        tests("SigningTests", "EthRuntime TestIO"),
         tests("SyncTests", "Sync TestChains"),
     ],
     "RPC": [
-        tests("NodeRPCTests", "Networks NodeRPC TestChains TestVectors")
+        tests("NodeRPCTests", "Genesis NodeRPC TestChains TestVectors")
     ],
     "Extensions": [
-        tests("ArchivesTests", "SansIO StarlingArchives StarlingTestIO"),
-        tests("BencodeTests", "SansIO StarlingBencode"),
-        tests("ContentTests", "Simulator StarlingBitTorrent StarlingTestIO"),
-        tests("DHTTests", "Simulator StarlingDHT"),
-        tests("HistoryTests", "StarlingHistory TestChains StarlingTestIO"),
-        tests("QUICTests", "StarlingQUIC"),
-        tests("StarlingCryptoTests", "StarlingCrypto"),
-        tests("TorrentTests", "Simulator StarlingTorrent"),
+        tests("ArchivesTests", "SansIO Archives TestIO"),
+        tests("BencodeTests", "SansIO Bencode"),
+        tests("BitTorrentTests", "Simulator BitTorrent TestIO"),
+        tests("BlockFilesTests", "Archives Engines Genesis TestVectors"),
+        tests("CryptoTests", "Crypto"),
+        tests("DHTTests", "Simulator DHT"),
+        tests("HistoryTests", "History TestChains TestIO"),
+        tests("QUICTests", "QUIC"),
+        tests("RecordingTests", "Main TestChains TestIO"),
+        tests("SnapshotTests", "Archives RocksStore TestIO"),
+        tests("TorrentTests", "Simulator Torrent"),
     ],
-    "Simulation": [
-        tests("LinksTests", "Primitives Links"),
-        tests("RecordingTests", "StarlingMain TestChains StarlingTestIO"),
+    "Lab": [
+        tests("FuzzerTests", "Fuzzer"),
+        tests("ModelsTests", "Models"),
         tests("ScenarioTests", "Scenarios TestChains TestVectors"),
-        tests("SwarmTests", "Swarm"),
-        tests("TrialsTests", "Trials"),
+        tests("VirtualNetworkTests", "Primitives VirtualNetwork"),
     ],
     "CLI": [
-        tests("ClusterTests", "StarlingMain TestVectors")
+        tests("ClusterTests", "Main TestVectors")
     ],
     "Products": [
         tests(
             "ExamplesTests",
             """
-            starling-calculator starling-secret-sum crawler key-value lottery StarlingServices StarlingP2PService \
-            starling-unix-socket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing StarlingTestIO
+            starling-calculator starling-secret-sum crawler key-value lottery Services P2PService \
+            starling-unix-socket BitTorrent CoreMetrics MetricsTestKit InMemoryTracing TestIO
             """,
             publicOnly: true
         ),
         tests("NamesTests", "names TestVectors", publicOnly: true),
         tests("OwnChainTests", "own-chain", publicOnly: true),
-        tests("P2PTests", "StarlingTesting Logging StarlingTestIO"),
+        tests("P2PTests", "Testing Logging TestIO"),
         tests(
             "TechniquesTests",
             """
             starling-cheques starling-membership starling-onion starling-courier \
-            StarlingTesting TestVectors
+            Testing TestVectors
             """,
             publicOnly: true
         ),
@@ -622,29 +580,17 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
 ]
 
 let allTests = testDirectories.flatMap { directory, targets in
-    for target in targets { target.path = "Tests/\(directory)/\(target.name)" }
+    for target in targets {
+        target.path = "Tests/\(directory)/\(target.name)"
+        if target.type != .test { target.name = moduleName(target.name) }
+    }
     return targets
 }
 
-let modules = [core, p2p, chain, consensus, client, rpc, extensions, simulation, cli, products].flatMap { $0 }
+let modules = [core, p2p, chain, consensus, client, rpc, extensions, lab, cli, products].flatMap { $0 }
 let developmentTargets: [Target] = examples + tools + benchmarks + allTests
 
-/// A library product that lists every Swift module that it needs. SwiftPM 6.3 applies a user's module alias to only some
-/// of a product's indirect dependencies.
-@MainActor
-func library(_ name: String) -> Product {
-    var names = [name]
-    var next = 0
-    while next < names.count {
-        for case .targetItem(let dependency, _) in modules.first(where: { $0.name == names[next] })?.dependencies ?? []
-        {
-            let isSwift = modules.contains { $0.name == dependency && $0.swiftSettings != nil }
-            if isSwift, !names.contains(dependency) { names.append(dependency) }
-        }
-        next += 1
-    }
-    return .library(name: name, targets: names)
-}
+func library(_ name: String) -> Product { .library(name: name, targets: [name]) }
 
 let package = Package(
     name: "starling",
@@ -662,9 +608,9 @@ let package = Package(
         library("StarlingQUIC"),
         library("StarlingBitTorrent"),
         // For Tools/Conformance: the EVM with what it needs, and the public tests.
-        .library(name: "EthereumTests", targets: ["EthereumTests"]),
+        .library(name: "EthereumTests", targets: ["StarlingEthereumTests"]),
         .executable(name: "starling", targets: ["StarlingMain"]),
-    ] + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["FuzzTargets"])] : []),
+    ] + (isFuzzing ? [.library(name: "FuzzTargets", targets: ["StarlingFuzzTargets"])] : []),
     // Version ranges, so that other packages can share these dependencies. Tools/versions pins them for this checkout.
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),

@@ -24,15 +24,20 @@ def modules() -> pathlib.Path:
     """The folder with the modules that were built."""
     for build in ("release", "quick/debug", "debug"):
         folder = ROOT / ".build" / build / "Modules"
-        if (folder / "Commands.swiftmodule").exists():
+        if (folder / "StarlingCommands.swiftmodule").exists():
             return folder
     sys.exit("docs: no modules in .build; run ./Tools/build first")
+
+
+def directory(module: str) -> str:
+    """The name of a module's directory."""
+    return module.removeprefix("Starling") or module
 
 
 def reexports(module: str) -> list[str]:
     """The modules that come along with one, and with those."""
     found: list[str] = []
-    for file in sorted(ROOT.glob(f"Sources/*/{module}/**/*.swift")):
+    for file in sorted(ROOT.glob(f"Sources/*/{directory(module)}/**/*.swift")):
         for name in re.findall(r"(?m)^@_exported public import (\w+)", file.read_text()):
             found += [other for other in [name, *reexports(name)] if other not in found]
     return found
@@ -60,7 +65,7 @@ def symbols(product: str, folder: pathlib.Path, exported: list[str]) -> list[dic
                 ["swiftc", "-emit-module", "-wmo", "-module-name", module, "-parse-as-library", "-swift-version", "6"]
                 + ["-enable-upcoming-feature", "InternalImportsByDefault"]
                 + ["-package-name", re.sub(r"\W", "_", ROOT.name.lower()), "-o", str(WORK / f"{module}.swiftmodule"), *flags]
-                + [str(file) for file in ROOT.glob(f"Sources/*/{module}/**/*.swift")],
+                + [str(file) for file in ROOT.glob(f"Sources/*/{directory(module)}/**/*.swift")],
                 check=True,
             )
     target = json.loads(subprocess.check_output(["swiftc", "-print-target-info"]))["target"]["unversionedTriple"]
@@ -84,8 +89,8 @@ def home(symbol: dict) -> str:
 def write_pages(product: str, found: list[dict], exported: list[str]) -> None:
     """Copies the page, with a list of topics below it, and adds a page for each module."""
     catalog = WORK / f"{product}.docc"
-    shutil.copytree(ROOT / f"Sources/Products/{product}/{product}.docc", catalog)
-    page = (catalog / f"{product}.md").read_text()
+    shutil.copytree(ROOT / f"Sources/Products/{directory(product)}/{directory(product)}.docc", catalog)
+    page = (catalog / f"{directory(product)}.md").read_text()
     names = {symbol["pathComponents"][0]: home(symbol) for symbol in found if len(symbol["pathComponents"]) == 1}
     first: set[str] = set()
     topics = "\n## Topics\n"
@@ -101,12 +106,12 @@ def write_pages(product: str, found: list[dict], exported: list[str]) -> None:
             others[module].append(name)
     for module in [product, *exported]:
         if others[module]:
-            source = next(ROOT.glob(f"Sources/*/{module}/{module}.docc/{module}.md")).read_text()
+            source = next(ROOT.glob(f"Sources/*/{directory(module)}/*.docc/{directory(module)}.md")).read_text()
             summary = source.split("\n\n")[1].replace("``", "`")
             text = f"# {module}\n\n{summary}\n\n## Topics\n\n### Types\n\n"
             (catalog / f"Module-{module}.md").write_text(text + "".join(f"- ``{name}``\n" for name in others[module]))
             topics += f"- <doc:Module-{module}>\n"
-    (catalog / f"{product}.md").write_text(page + topics)
+    (catalog / f"{directory(product)}.md").write_text(page + topics)
 
 
 def main() -> None:

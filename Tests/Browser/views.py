@@ -11,7 +11,7 @@ from typing import Any
 
 from browser import Browser
 
-FILES = Path(__file__).parents[2] / "Sources/RPC/StarlingMonitoring/Dashboard/Page"
+FILES = Path(__file__).parents[2] / "Sources/RPC/Monitoring/Dashboard/Page"
 MARKUP = "<img src=x onerror=document.title=1>"
 # The head of the nodes' JSON-RPC, which is ahead of all snapshots.
 HEAD = 40

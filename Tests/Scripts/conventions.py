@@ -12,7 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tools" / "Conventi
 from check import RULES, main
 from declaration_rules import INTERNAL_MODULES
 from doc_rules import REFERENCE_PAGE
-from layering_rules import LAB_MODULES, P2P_MODULES
+from layering_rules import P2P_MODULES
 from project import MANIFEST, Project
 from release_rules import FORMATS, RELEASES, SWIFT_CLAIMS, VERSION
 from size_rules import measure_types
@@ -213,7 +213,7 @@ class RuleTests(unittest.TestCase):
         self.expect_banned("Session(plainWith: a)", "SealV4()", except_in="Sources/L/RLPx/A.swift")
 
     def test_mock_signatures(self):
-        self.expect_banned("Curve.$standIn.withValue(a)", except_in="Sources/L/Trials/A.swift")
+        self.expect_banned("Curve.$standIn.withValue(a)", except_in="Sources/L/Fuzzer/A.swift")
 
     def test_shared_results(self):
         self.expect_banned("SharedResults.current.withValue(a)", except_in="Sources/L/Simulator/A.swift")
@@ -266,13 +266,13 @@ class RuleTests(unittest.TestCase):
 
     def test_architecture_table(self):
         def table(**layers):
-            rows = "".join(f"| {layer} | {names} |\n" for layer, names in layers.items())
-            return manifest(Low='module("A"), module("B")', High='module("C")') | {"ARCHITECTURE.md": rows}
+            rows = "".join(f"| {layer} | `{name}` | A job |\n" for layer, names in layers.items() for name in names)
+            return manifest(Low='module("A"), module("B")', High='module("C")') | {"ARCHITECTURE.md": "## Modules\n" + rows}
 
-        self.expect(table(Low="Basics (`B`, `A`)", High="`C`"))
-        self.expect(table(High="`C`", Low="`A`, `B`"), "ARCHITECTURE.md:1")
-        self.expect(table(Low="`A`, `B`"), "ARCHITECTURE.md:1")
-        self.expect(table(Low="`A`", High="`B`, `C`"), "ARCHITECTURE.md:1", "ARCHITECTURE.md:2")
+        self.expect(table(Low="BA", High="C"))
+        self.expect(table(High="C", Low="AB"), "ARCHITECTURE.md:2")
+        self.expect(table(Low="AB"), "ARCHITECTURE.md:2")
+        self.expect(table(Low="A", High="BC"), "ARCHITECTURE.md:2", "ARCHITECTURE.md:3")
 
     def test_declared_imports(self):
         files = manifest(Low='module("A", "B C")') | {FILE: "import B\nimport D\nimport Glibc"}
@@ -283,7 +283,7 @@ class RuleTests(unittest.TestCase):
 
     def test_p2p_dependencies(self):
         def library(imports, other=""):
-            return manifest(Low=f'module("StarlingP2P", "{" ".join(imports)}"),\n{other}')
+            return manifest(Low=f'module("P2P", "{" ".join(imports)}"),\n{other}')
 
         self.expect(library(P2P_MODULES, 'module("RLP", "EVM")'), "Package.swift:3")
         self.expect(library(P2P_MODULES - {"RLP"}), "Package.swift:1")
@@ -291,22 +291,22 @@ class RuleTests(unittest.TestCase):
 
     def test_kernel_independence(self):
         paths = ["Sources/L/NodeCore/A.swift", "Tests/P2P/TopicsTests/A.swift"]
-        self.expect(dict.fromkeys([FILE, *paths], "import Chain"), *(f"{path}:1" for path in paths))
+        self.expect(dict.fromkeys([FILE, *paths], "import StarlingBlocks"), *(f"{path}:1" for path in paths))
         self.expect({}, "Tests:1")
 
     def test_lab_independence(self):
-        def package(core="", commands="", tools="Cluster", lab=LAB_MODULES):
+        def package(core="", commands="", tools="Cluster", lab="Lab"):
             return manifest(
                 Core=f'module("A", "{core}")',
-                Simulation=", ".join(f'module("{name}", "A")' for name in [*lab, "Recording"]),
+                **{lab: 'module("Simulator", "A"), module("Cluster", "A")'},
                 CLI=f'module("CommandSupport"), module("NodeCommands", "{commands}"),\nmodule("Tools", "{tools}")',
             )
 
-        self.expect(package(commands="A Recording CommandSupport"))
-        self.expect(package(core="Links"), "Package.swift:2")
+        self.expect(package(commands="A CommandSupport"))
+        self.expect(package(core="Simulator"), "Package.swift:2")
         self.expect(package(commands="Cluster"), "Package.swift:8")
         self.expect(package(commands="Tools"), "Package.swift:9")
-        self.expect(package(lab=LAB_MODULES - {"Swarm"}), "Package.swift:1")
+        self.expect(package(lab="Renamed"), "Package.swift:1")
 
     def test_pinned_versions(self):
         files = {MANIFEST: '.package(url: "https://example.org/A.git")', "Tools/versions": "https://example.org/A 1.0"}

@@ -6,16 +6,18 @@ from collections.abc import Iterator
 from project import Finding, Project, Rule
 from source import SourceFile
 
-COMMAND_MODULES = {"Commands", "CommandSupport", "NodeCommands", "ClusterCommands", "LabCommands", "ToolCommands"}
+COMMAND_MODULES = {"Commands", "CommandSupport", "NodeCommands", "LabCommands", "ToolCommands"}
 
 # Modules that may use sockets, clocks, threads and files. All others are sans-IO.
 DRIVERS = {
-    "Files", "BlockFiles", "Networks", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios", "Trials",
-    "Recording", "NodeRPC", "Cluster", *COMMAND_MODULES, "StarlingMain", "StarlingServices", "StarlingP2PService", "StarlingRuntime",
-    "StarlingP2P", "StarlingPlugins", "StarlingHTTP", "StarlingJSONRPC", "StarlingEthRPC", "StarlingTraceRPC",
-    "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring", "StarlingQUIC", "StarlingBrowserPeers",
-    "StarlingBitTorrent", "StarlingArchives", "StarlingHistory", "StarlingLibC",
+    "Files", "Archives", "Genesis", "EthRuntime", "RocksStore", "Models", "Simulator", "Scenarios", "Fuzzer",
+    "Recording", "NodeRPC", "Cluster", *COMMAND_MODULES, "Main", "Services", "P2PService", "Runtime",
+    "P2P", "Plugins", "HTTP", "JSONRPC", "EthRPC", "TraceRPC",
+    "EngineAPI", "DevChain", "Monitoring", "QUIC", "BrowserPeers",
+    "BitTorrent", "History", "LibC",
 }
+# Directories of those modules that are sans-IO.
+SANS_IO_DIRECTORIES = ("Sources/Extensions/BitTorrent/Content/", "Sources/Extensions/Archives/Snapshots/")
 IMPURE_APIS = [
     "import Foundation", "import Dispatch", "import NIO", "import Logging", "import Glibc", "import Darwin", "import StarlingLibC",
     "ContinuousClock", "SuspendingClock", "Date()", "SystemRandomNumberGenerator", ".shuffled()", ".randomElement()",
@@ -41,7 +43,7 @@ def ban(files: list[SourceFile], tokens: list[str], explanation: str) -> Iterato
 
 def sans_io(project: Project) -> Iterator[Finding]:
     """Protocol code uses no I/O, clocks, concurrency or system randomness."""
-    files = project.sources_outside(*DRIVERS)
+    files = [file for file in project.sources if file.module not in DRIVERS or file.path.startswith(SANS_IO_DIRECTORIES)]
     yield from ban(files, IMPURE_APIS, "is banned in sans-IO modules; take inputs as arguments and return effects")
     for file in files:
         for line in file.code_with(".random(in"):
@@ -111,9 +113,9 @@ def plaintext_transports(project: Project) -> Iterator[Finding]:
 
 
 def mock_signatures(project: Project) -> Iterator[Finding]:
-    """Only Trials replaces the signature scheme."""
-    files = project.sources_outside("Trials")
-    yield from ban(files, ["standIn.withValue"], "accepts forged signatures; move this code to Trials")
+    """Only Fuzzer replaces the signature scheme."""
+    files = project.sources_outside("Fuzzer")
+    yield from ban(files, ["standIn.withValue"], "accepts forged signatures; move this code to Fuzzer")
 
 
 def shared_results(project: Project) -> Iterator[Finding]:

@@ -9,10 +9,8 @@ from source import IDENTIFIER, SourceFile, count_identifiers
 
 # Modules without API for library users.
 INTERNAL_MODULES: set[str] = {
-    "BlockFiles", "Cluster", "ClusterCommands", "Curves", "EVM", "Files", "LabCommands", "NodeCommands", "Recording",
-    "Scenarios", "StarlingArchives", "StarlingAssets", "StarlingContent", "StarlingDevChain", "StarlingEngineAPI",
-    "StarlingHistory", "StarlingLab", "StarlingLibC", "StarlingMain", "StarlingMonitoring", "StarlingSnapshots",
-    "StarlingTraceRPC", "Swarm", "ToolCommands",
+    "Archives", "Assets", "Cluster", "Curves", "DevChain", "EVM", "EngineAPI", "Files", "History", "Lab", "LabCommands", "LibC",
+    "Main", "Models", "Monitoring", "NodeCommands", "Recording", "Scenarios", "ToolCommands", "TraceRPC",
 }
 
 # Requirements of standard protocols, which inherit their documentation.

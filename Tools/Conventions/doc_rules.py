@@ -9,7 +9,7 @@ from source import count_identifiers
 
 ROOT_PAGES = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"]
 USER_DIRECTORIES = ["docs", "Examples", "Genesis", "Testnet"] + [
-    f"Sources/Products/Starling{suffix}" for suffix in ("", "P2P", "Chain", "RPC", "Testing")
+    f"Sources/Products/{name}" for name in ("Starling", "P2P", "Chain", "RPC", "Testing")
 ]
 REFERENCE_PAGE = "Sources/Products/Starling/Starling.docc/Starling.md"
 MIN_REFERENCE_SYMBOLS = 80
@@ -46,7 +46,7 @@ def module_articles(project: Project) -> Iterator[Finding]:
     for name, module in project.modules.items():
         is_c_module = name.startswith("C") and not name[1:2].islower()
         article = f"{module.directory}/{name}.docc/{name}.md"
-        if not is_c_module and name != "StarlingMain" and not project.exists(article):
+        if not is_c_module and name != "Main" and not project.exists(article):
             yield Finding(MANIFEST, module.line, f"{name} has no DocC article; add {article}")
 
 
@@ -58,7 +58,7 @@ def symbol_links(project: Project) -> Iterator[Finding]:
         files = project.sources if module == "Starling" else project.sources_in(module)
         if not files:
             continue
-        known = {module, *count_identifiers(files)}
+        known = {module, f"Starling{module}", *count_identifiers(files)}
         for link in SYMBOL_LINK.finditer(project.text(page)):
             if not known.issuperset(re.findall(r"\w+", link[1])):
                 yield Finding(page, line_of(link), f"{module} has no symbol {link[1]}; update the link")

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from itertools import zip_longest
+from itertools import groupby, zip_longest
 
 from project import MANIFEST, Finding, Project, Rule, line_of, require_count
 
@@ -15,15 +15,14 @@ TOOLCHAIN_MODULES = {
 P2P_MODULES = {
     "CCurl", "CKeccak", "CLibCrypto", "CResolver", "CRouters", "CSecp256k1", "CSnappy", "CSpawn", "CText", "DequeModule",
     "DevP2P", "Discovery", "EthCrypto", "Faults", "Files", "HeapModule", "KeyValue", "Logging", "NIOCore", "NIOPosix",
-    "NodeCore", "NodeLists", "NodeRecord", "PeerBook", "Primitives", "RLP", "RLPx", "Reach", "SansIO", "Sidecar",
-    "StarlingAdmission", "StarlingLibC", "StarlingMessaging", "StarlingP2P", "StarlingRuntime", "StarlingSockets", "Topics",
+    "NodeCore", "NodeLists", "NodeRecord", "PeerBook", "Primitives", "RLP", "RLPx", "NAT", "SansIO", "CapabilityPlugins",
+    "Admission", "LibC", "Messaging", "P2P", "Runtime", "Topics",
 }
 KERNEL_MODULES = {"DevP2P", "Discovery", "PeerBook", "Topics", "NodeCore"}
-CHAIN_MODULES = {"Chain", "Trie", "EthWire", "Storage", "Execution", "Consensus", "Gossip", "Sync", "EthNode"}
-LAB_MODULES = {"StarlingLab", "Links", "Simulator", "Scenarios", "Trials", "Swarm", "Cluster"}
+CHAIN_MODULES = {"Blocks", "Trie", "EthWire", "Storage", "Execution", "Engines", "Gossip", "Sync", "EthNode"}
 # A node consists of these layers and modules, and of their dependencies.
-NODE_LAYERS = {"Core", "P2P", "Chain", "Consensus", "Client", "RPC", "Extensions"}
-NODE_MODULES = {"Recording", "CommandSupport", "NodeCommands"}
+NODE_LAYERS = {"Core", "P2P", "Blocks", "Engines", "Client", "RPC", "Extensions"}
+NODE_MODULES = {"CommandSupport", "NodeCommands"}
 
 
 def modules_found(project: Project) -> Iterator[Finding]:
@@ -46,16 +45,17 @@ def module_directories(project: Project) -> Iterator[Finding]:
 
 def architecture_table(project: Project) -> Iterator[Finding]:
     """ARCHITECTURE.md lists the layers in the order of Package.swift, each with exactly its modules."""
-    rows = re.finditer(r"(?m)^\| (\w+) \| (.*`.*) \|$", project.text("ARCHITECTURE.md"))
+    rows = re.finditer(r"(?m)^\| (\w+) \| (`[^|]*`) \| .+ \|$", project.text("ARCHITECTURE.md").partition("## Modules")[2])
+    offset = project.text("ARCHITECTURE.md").partition("## Modules")[0].count("\n")
     line = 1
-    for row, layer in zip_longest(rows, project.layers):
-        line = line_of(row) if row else line
-        if not row or row[1] != layer:
+    for group, layer in zip_longest([list(group) for _, group in groupby(rows, lambda row: row[1])], project.layers):
+        line = offset + line_of(group[0]) if group else line
+        if not group or group[0][1] != layer:
             yield Finding("ARCHITECTURE.md", line, f"expected {layer or 'the end of the table'}; list the layers of Package.swift")
             return
         declared = {module.name for module in project.modules.values() if module.layer == layer}
-        if different := declared ^ set(re.findall(r"`(\w+)`", row[2])):
-            yield Finding("ARCHITECTURE.md", line, f"this row and Package.swift disagree about {', '.join(sorted(different))}")
+        if different := declared ^ {name for row in group for name in re.findall(r"`(\w+)`", row[2])}:
+            yield Finding("ARCHITECTURE.md", line, f"these rows and Package.swift disagree about {', '.join(sorted(different))}")
 
 
 def declared_imports(project: Project) -> Iterator[Finding]:
@@ -84,8 +84,8 @@ def layer_order(project: Project) -> Iterator[Finding]:
 
 def p2p_dependencies(project: Project) -> Iterator[Finding]:
     """StarlingP2P has a fixed set of transitive dependencies, none of which imports Foundation."""
-    closure = {"StarlingP2P"}
-    pending = ["StarlingP2P"]
+    closure = {"P2P"}
+    pending = ["P2P"]
     while pending:
         if module := project.modules.get(pending.pop()):
             for name in sorted(module.imports - closure):
@@ -115,14 +115,15 @@ def kernel_independence(project: Project) -> Iterator[Finding]:
 
 def lab_independence(project: Project) -> Iterator[Finding]:
     """The node and its commands don't depend on the lab, even indirectly."""
-    for name in sorted((LAB_MODULES | NODE_MODULES) - project.modules.keys()):
+    for name in sorted(NODE_MODULES - project.modules.keys()):
         yield Finding(MANIFEST, 1, f"{name} isn't a module; update the lists in Tools/Conventions/layering_rules.py")
+    yield from require_count(MANIFEST, "layers named Lab", project.layers.count("Lab"), 1)
     pending = [name for name, module in project.modules.items() if module.layer in NODE_LAYERS or name in NODE_MODULES]
     seen = set(pending)
     while pending:
         module = project.modules[pending.pop()]
         for name in sorted(module.imports & project.modules.keys()):
-            if name in LAB_MODULES:
+            if project.modules[name].layer == "Lab":
                 message = f"{module.name} is part of the node, but imports the lab's {name}; move the shared code down"
                 yield Finding(MANIFEST, module.line, message)
             elif name not in seen:

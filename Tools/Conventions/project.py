@@ -13,7 +13,7 @@ from source import SourceFile
 MANIFEST = "Package.swift"
 LAYER = re.compile(r'= layer\(\s*"(\w+)"(.*?)(?=\n    \]\)|= layer\(|\Z)', re.DOTALL)
 MODULE = re.compile(
-    r'(?:module|system|name:)\(?\s*"(\w+)"(?:,\s*(?:"""([^"]*)"""|"([^"]*)"|dependencies: \["(\w+)"\]))?'
+    r'(?:module|system|name:)\(?\s*"(\w+)"(?:,\s*(?:"""([^"]*)"""|"([^"]*)"|dependencies: dependencies\("(\w+)"\)))?'
 )
 
 

@@ -49,8 +49,9 @@ class SourceFile:
 
     @cached_property
     def imports(self) -> dict[str, int]:
-        """The line number of each imported module."""
-        return {match[1]: line.number for line in self.code_with("import ") if (match := IMPORT.match(line.text))}
+        """The line number of each imported module. Starling's modules are named by their directories."""
+        lines = {match[1]: line.number for line in self.code_with("import ") if (match := IMPORT.match(line.text))}
+        return {name.removeprefix("Starling") or name: number for name, number in lines.items()}
 
     @cached_property
     def identifiers(self) -> list[str]:

@@ -11,17 +11,17 @@ def named(names: str) -> list[str]:
 
 # The default tier: deterministic, and quick without optimization. In each list, the slowest modules come first.
 UNIT: list[str] = named("""
-    Discovery Consensus Gossip Storage EthWire KeyValue PeerBook Chain DevP2P Trie RLP Execution RLPx BlockFiles Networks Topics
-    FuzzReplay Reach Admission Applications Archives Bencode Curves EVM EthCrypto Faults Files Format Links NodeCore NodeLists
-    NodeRecord Primitives Sidecar StarlingCrypto
+    Discovery Consensus Gossip Storage EthWire KeyValue PeerBook Blocks DevP2P Trie RLP Execution RLPx BlockFiles Genesis Topics
+    FuzzReplay NAT Admission Applications Archives Bencode Curves EVM EthCrypto Faults Files Format VirtualNetwork NodeCore NodeLists
+    NodeRecord Primitives CapabilityPlugins Crypto
 """)
 # The integration tier: simulations and long chains, which keep a core busy.
-COMPUTE: list[str] = named("Signing Scenario Swarm Sync Trials EthNode DHT Torrent ChainImport Voting Snapshot")
+COMPUTE: list[str] = named("Signing Scenario Models Sync Fuzzer EthNode DHT Torrent ChainImport Voting Snapshot")
 # The integration tier: sockets and processes, which mostly wait.
-NETWORK: list[str] = named("Cluster NodeRPC Program NodeNIO Content P2P History Names OwnChain Recording QUIC Techniques Examples")
+NETWORK: list[str] = named("Cluster NodeRPC Program Runtime BitTorrent P2P History Names OwnChain Recording QUIC Techniques Examples")
 ALL: list[str] = NETWORK + COMPUTE + UNIT
 # The nightly tier takes these modules and slow suites from the two lists above: propagation models, teaching examples and campaigns.
-NIGHTLY: list[str] = [*named("Swarm Techniques"), "ScenarioTests.DialShareTests", "SigningTests.LongSequenceTests"]
+NIGHTLY: list[str] = [*named("Models Techniques"), "ScenarioTests.DialShareTests", "SigningTests.LongSequenceTests"]
 # Modules and suites whose fixtures follow `TestFork`. The nightly tier runs them on Amsterdam.
 ON_EACH_FORK: list[str] = ["NodeRPCTests", "ConsensusTests.BuilderTests"]
 # Suites that take minutes. Each is a part of its own, so that its module doesn't outlast all other parts.

@@ -198,7 +198,7 @@ def nightly_scripts() -> list[Part]:
 def long_scripts() -> list[Part]:
     """These install packages, measure time or load the whole machine, so each runs alone."""
     lines = {
-        "library": "Tests/Library/run chat aliases exchange documented",
+        "library": "Tests/Library/run chat own_modules exchange documented",
         "gossipsub": "Tools/interop gossipsub",
         "trace tools": "Tools/interop trace-tools",
         "crowd": "Tools/interop transports --only crowd",

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Files
+import StarlingFiles
 
 /// Prints a warning, and asks a question if a person can answer it. A script goes on.
 ///

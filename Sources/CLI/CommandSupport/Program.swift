@@ -1,8 +1,8 @@
-package import Applications
 import ArgumentParser
-package import Consensus
-package import DevP2P
-import Files
+package import StarlingApplications
+package import StarlingDevP2P
+package import StarlingEngines
+import StarlingFiles
 import StarlingPlugins
 import Synchronization
 

@@ -1,12 +1,11 @@
 import ArgumentParser
-import ClusterCommands
-import CommandSupport
-import Files
 import Foundation
-import LabCommands
-import NodeCommands
+import StarlingCommandSupport
+import StarlingFiles
 import StarlingJSONRPC
-import ToolCommands
+import StarlingLabCommands
+import StarlingNodeCommands
+import StarlingToolCommands
 
 struct RootCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

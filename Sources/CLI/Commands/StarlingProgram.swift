@@ -1,13 +1,13 @@
-public import Applications
 import ArgumentParser
 import CAllocator
 import CHostLookups
 import CResolver
-import CommandSupport
-public import Consensus
-public import DevP2P
-import EthService
 import Foundation
+public import StarlingApplications
+import StarlingCommandSupport
+public import StarlingDevP2P
+public import StarlingEngines
+import StarlingEthRuntime
 import StarlingJSONRPC
 import StarlingRuntime
 import Synchronization

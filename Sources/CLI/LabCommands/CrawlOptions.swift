@@ -1,9 +1,9 @@
 import ArgumentParser
-import CommandSupport
 import Foundation
-import Primitives
-import SansIO
-import Swarm
+import StarlingCommandSupport
+import StarlingModels
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The options of `starling simulate crawl`.
 struct CrawlOptions: ParsableArguments {

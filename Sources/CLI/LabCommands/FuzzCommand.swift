@@ -1,10 +1,9 @@
 import ArgumentParser
-import ClusterCommands
-import CommandSupport
-import Consensus
 import Foundation
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingFuzzer
 import StarlingRuntime
-import Trials
 
 package struct FuzzCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,7 @@
-import CommandSupport
 import Foundation
-import Scenarios
+import StarlingCommandSupport
 import StarlingLab
+import StarlingScenarios
 
 extension ProgressLine {
     /// Draws a bar after a virtual second of a single simulation.

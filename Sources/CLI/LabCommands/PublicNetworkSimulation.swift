@@ -1,11 +1,10 @@
 import ArgumentParser
-import ClusterCommands
-import CommandSupport
-import Files
 import Foundation
-import PeerBook
-import SansIO
-import Scenarios
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingPeerBook
+import StarlingSansIO
+import StarlingScenarios
 
 /// `starling simulate public-network`.
 enum PublicNetworkSimulation {

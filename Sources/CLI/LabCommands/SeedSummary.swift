@@ -1,5 +1,5 @@
-import CommandSupport
 import Foundation
+import StarlingCommandSupport
 import StarlingLab
 
 /// The summary of runs of one scenario with many seeds.

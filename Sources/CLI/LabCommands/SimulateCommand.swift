@@ -1,14 +1,13 @@
 import ArgumentParser
-import ClusterCommands
-import CommandSupport
-import Consensus
-import Files
 import Foundation
-import Primitives
-import SansIO
-import Scenarios
-import Simulator
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingFiles
 import StarlingLab
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingScenarios
+import StarlingSimulator
 
 package struct SimulateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

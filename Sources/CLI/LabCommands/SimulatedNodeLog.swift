@@ -1,18 +1,17 @@
-import ClusterCommands
-import EthNode
-import EthService
-import Faults
-import Files
-import KeyValue
 import Logging
-import NodeCommands
-import NodeCore
-import SansIO
+import StarlingEthNode
+import StarlingEthRuntime
+import StarlingFaults
+import StarlingFiles
+import StarlingFuzzer
+import StarlingKeyValue
 import StarlingLab
+import StarlingNodeCommands
+import StarlingNodeCore
 import StarlingRuntime
-import Storage
+import StarlingSansIO
+import StarlingStorage
 import Synchronization
-import Trials
 
 /// The `NodeLog` and the periodic warnings of a simulated node.
 final class SimulatedNodeLog: SimulatedLog {

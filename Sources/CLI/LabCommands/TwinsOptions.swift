@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
-import Consensus
-import Scenarios
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingScenarios
 
 /// The options of `starling simulate twins`.
 struct TwinsOptions: ParsableArguments {

@@ -1,9 +1,9 @@
-import Chain
-package import CommandSupport
-package import Consensus
-package import EthCrypto
-package import Execution
-package import Networks
+import StarlingBlocks
+package import StarlingCommandSupport
+package import StarlingEngines
+package import StarlingEthCrypto
+package import StarlingExecution
+package import StarlingGenesis
 
 /// The consensus engine and the executor for a network. If no consensus plugin fits its genesis, the engine is
 /// `Follow`, for chains whose fork choice comes from outside the node.

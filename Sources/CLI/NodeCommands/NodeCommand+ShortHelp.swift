@@ -1,4 +1,4 @@
-import CommandSupport
+import StarlingCommandSupport
 
 extension NodeCommand {
     /// The text of `node -h`, which fits a terminal of 80 columns and 24 lines.

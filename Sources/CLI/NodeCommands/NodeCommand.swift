@@ -1,16 +1,16 @@
 package import ArgumentParser
-import Chain
-package import CommandSupport
-import EthNode
-import EthService
-import Faults
-import Files
 import Foundation
-import Networks
-import Primitives
-import SansIO
 import StarlingAssets
-import Storage
+import StarlingBlocks
+package import StarlingCommandSupport
+import StarlingEthNode
+import StarlingEthRuntime
+import StarlingFaults
+import StarlingFiles
+import StarlingGenesis
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 package struct NodeCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(

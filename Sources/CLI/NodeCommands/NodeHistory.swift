@@ -1,13 +1,13 @@
-import EthCrypto
-import EthNode
-import EthService
 import Logging
-import NodeCore
-import Primitives
 import StarlingBitTorrent
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthRuntime
 import StarlingHistory
+import StarlingNodeCore
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 /// The background task of a node that seeds or fetches history files, or keeps shards of them.
 struct NodeHistory: Sendable {

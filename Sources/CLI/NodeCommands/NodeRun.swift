@@ -1,30 +1,30 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import EthCrypto
-import EthNode
-import EthService
-import Files
 import Foundation
-import KeyValue
 import Logging
-import Networks
-import NodeCore
-import NodeRPC
-import Primitives
-import Recording
-import RocksStore
-import SansIO
 import StarlingAdmission
 import StarlingBitTorrent
+import StarlingBlocks
+import StarlingCommandSupport
 import StarlingEngineAPI
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingEthRPC
+import StarlingEthRuntime
+import StarlingFiles
+import StarlingGenesis
 import StarlingHTTP
 import StarlingJSONRPC
+import StarlingKeyValue
 import StarlingMonitoring
+import StarlingNodeCore
+import StarlingNodeRPC
 import StarlingPlugins
+import StarlingPrimitives
+import StarlingRecording
+import StarlingRocksStore
 import StarlingRuntime
-import Storage
+import StarlingSansIO
+import StarlingStorage
 
 /// A node with its database and its RPC server, from start to stop.
 struct NodeRun {

@@ -1,6 +1,6 @@
-import DevP2P
-import EthCrypto
-import Primitives
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
 import StarlingRuntime
 
 extension NodeServiceConfiguration {

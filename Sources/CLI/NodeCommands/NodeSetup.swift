@@ -1,25 +1,25 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Consensus
-import Discovery
-import EthCrypto
-import EthNode
-import EthService
-import Execution
-import Files
 import Foundation
-import Networks
-import NodeCore
-package import NodeRecord
-import PeerBook
-import Primitives
-import RocksStore
-import Sidecar
 import StarlingAdmission
+import StarlingBlocks
+import StarlingCapabilityPlugins
+import StarlingCommandSupport
+import StarlingDiscovery
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthRuntime
+import StarlingExecution
+import StarlingFiles
+import StarlingGenesis
+import StarlingNodeCore
+package import StarlingNodeRecord
+import StarlingPeerBook
 import StarlingPlugins
+import StarlingPrimitives
+import StarlingRocksStore
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 /// Turns the options of `starling node` into a node's configuration.
 package struct NodeSetup {

@@ -1,17 +1,17 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
 import Logging
-import NodeCore
-import Primitives
+import StarlingBlocks
 import StarlingBrowserPeers
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingHTTP
 import StarlingJSONRPC
+import StarlingNodeCore
+import StarlingPrimitives
 import StarlingQUIC
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 /// The transports of `starling node` besides TCP.
 struct NodeTransports {

@@ -1,7 +1,7 @@
-import CommandSupport
-import ConsensusPort
-import NodeRPC
+import StarlingCommandSupport
+import StarlingConsensusAPI
 import StarlingJSONRPC
+import StarlingNodeRPC
 
 extension Program {
     /// The namespaces of JSON-RPC, those of `plugins` included.

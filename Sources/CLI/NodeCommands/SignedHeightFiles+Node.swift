@@ -1,8 +1,8 @@
-import CommandSupport
-import EthNode
-import EthService
-import Files
-import KeyValue
+import StarlingCommandSupport
+import StarlingEthNode
+import StarlingEthRuntime
+import StarlingFiles
+import StarlingKeyValue
 
 extension SignedHeightFiles {
     /// Opens the files in the data directory, beside the key and in `--miner.height-dir`. Returns nil for other nodes.

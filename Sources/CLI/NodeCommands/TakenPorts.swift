@@ -1,4 +1,4 @@
-import EthService
+import StarlingEthRuntime
 import StarlingHTTP
 import StarlingRuntime
 

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// A custom state machine, whose transactions blocks carry alongside Ethereum's (docs/guides/applications.md).
 ///

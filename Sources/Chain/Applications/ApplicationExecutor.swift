@@ -1,6 +1,6 @@
-public import Chain
-public import Execution
-public import Primitives
+public import StarlingBlocks
+public import StarlingExecution
+public import StarlingPrimitives
 
 /// The executor of a chain with applications. It routes each transaction to its application, or else to a contract
 /// executor.

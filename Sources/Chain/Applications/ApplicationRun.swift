@@ -1,6 +1,6 @@
-import Chain
-import Execution
-import Primitives
+import StarlingBlocks
+import StarlingExecution
+import StarlingPrimitives
 
 /// Executes the transactions of one application. Signature, nonce, fees and receipt work as for any other transaction.
 struct ApplicationRun: ContractExecutor {

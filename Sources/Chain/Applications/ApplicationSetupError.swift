@@ -1,4 +1,4 @@
-public import Chain
+public import StarlingBlocks
 
 /// The reason why a chain's applications can't be set up.
 public enum ApplicationSetupError: Error, Hashable, Sendable, CustomStringConvertible {

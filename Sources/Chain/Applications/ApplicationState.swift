@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-import Execution
-public import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+public import StarlingPrimitives
 
 /// An application's key-value store during one call. Each access costs gas, which bounds both the work and the state's
 /// growth.

@@ -1,5 +1,5 @@
-public import Chain
-public import Primitives
+public import StarlingBlocks
+public import StarlingPrimitives
 
 extension Genesis {
     /// The code of an application's account: `PUSH1 0, DUP1, REVERT`. It makes each call by a contract fail, and keeps the account from

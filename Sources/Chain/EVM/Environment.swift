@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// The block and transaction context of an execution, and its fork rules.
 package struct Environment: Sendable {

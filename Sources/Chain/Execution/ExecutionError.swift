@@ -1,8 +1,8 @@
-public import Chain
-public import KeyValue
-public import Primitives
-public import Storage
-public import Trie
+public import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+public import StarlingStorage
+public import StarlingTrie
 
 /// The reason why a transaction or a block can't be executed.
 public indirect enum ExecutionError: Error, Hashable, Sendable {

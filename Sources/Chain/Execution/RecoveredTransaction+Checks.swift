@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 // The validity checks that all executors share, in go-ethereum's order.
 extension RecoveredTransaction {

@@ -1,5 +1,5 @@
-public import Primitives
-public import RLP
+public import StarlingPrimitives
+public import StarlingRLP
 
 /// Why a trie could not be read, or why a proof is invalid.
 public indirect enum TrieError: Error, Hashable, Sendable {

@@ -1,5 +1,5 @@
-import EthCrypto
-package import Primitives
+import StarlingEthCrypto
+package import StarlingPrimitives
 
 /// The source from which a trie reads nodes that it doesn't have in memory: a database, or the nodes of a proof.
 package protocol TrieNodeSource: Sendable {

@@ -1,9 +1,9 @@
-public import Chain
-package import Consensus
-public import DevP2P
-public import Gossip
-public import NodeCore
-public import Primitives
+public import StarlingBlocks
+public import StarlingDevP2P
+package import StarlingEngines
+public import StarlingGossip
+public import StarlingNodeCore
+public import StarlingPrimitives
 
 /// A command to the chain. `EthNode` and the recorder switch over it exhaustively.
 package indirect enum ChainCommand: Sendable {

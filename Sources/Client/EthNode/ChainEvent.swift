@@ -1,8 +1,8 @@
-package import Consensus
-import DevP2P
-package import Gossip
-public import NodeCore
-package import Primitives
+import StarlingDevP2P
+package import StarlingEngines
+package import StarlingGossip
+public import StarlingNodeCore
+package import StarlingPrimitives
 
 /// An event of the chain. The log, the simulator's scenarios and the recorder switch over it exhaustively.
 package enum ChainEvent: Sendable {

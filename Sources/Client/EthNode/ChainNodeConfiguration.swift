@@ -1,11 +1,11 @@
-public import Chain
-public import Consensus
-public import EthCrypto
-public import Execution
-public import KeyValue
-public import NodeCore
-public import Primitives
-public import SansIO
+public import StarlingBlocks
+public import StarlingEngines
+public import StarlingEthCrypto
+public import StarlingExecution
+public import StarlingKeyValue
+public import StarlingNodeCore
+public import StarlingPrimitives
+public import StarlingSansIO
 
 /// The configuration of a node and of the chain that it follows.
 public struct ChainNodeConfiguration: Sendable {

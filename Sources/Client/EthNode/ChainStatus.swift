@@ -1,12 +1,12 @@
-package import Chain
-import Consensus
-public import DevP2P
-package import Gossip
-public import NodeCore
-import Primitives
-import SansIO
-public import Storage
-public import Sync
+package import StarlingBlocks
+public import StarlingDevP2P
+import StarlingEngines
+package import StarlingGossip
+public import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+public import StarlingStorage
+public import StarlingSync
 
 /// A summary of a chain that is cheap to read, for callers that poll many nodes, such as simulations.
 public struct ChainStatus: Sendable {

@@ -1,6 +1,6 @@
-import Chain
-import Consensus
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingStorage
 
 extension EthConfiguration {
     /// The block period in seconds that applies after a block; nil if the consensus has none.

@@ -1,16 +1,16 @@
-public import Chain
-public import Consensus
-public import DevP2P
-import EthCrypto
-import EthWire
-public import Execution
-public import Gossip
-public import KeyValue
-public import NodeCore
-public import Primitives
-public import SansIO
-import Storage
-import Sync
+public import StarlingBlocks
+public import StarlingDevP2P
+public import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+public import StarlingExecution
+public import StarlingGossip
+public import StarlingKeyValue
+public import StarlingNodeCore
+public import StarlingPrimitives
+public import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// The configuration of a chain that a node follows. It creates an `EthNode`.
 public struct EthConfiguration: HostConfiguration {

@@ -1,8 +1,8 @@
-import DevP2P
-import EthWire
-import KeyValue
-import Storage
-import Sync
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingStorage
+import StarlingSync
 
 /// The result of one of the chain's jobs, which run on worker threads.
 indirect enum EthJobResult: Sendable {

@@ -1,9 +1,9 @@
-import Consensus
-import DevP2P
-import Gossip
-import NodeCore
-import Primitives
-import Sync
+import StarlingDevP2P
+import StarlingEngines
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSync
 
 // Dispatches the commands of the application and the kernel.
 extension EthNode {

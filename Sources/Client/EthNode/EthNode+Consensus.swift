@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import DevP2P
-import Execution
-import Gossip
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingExecution
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 // Exchanges notifications and requests with the consensus engine.
 extension EthNode {

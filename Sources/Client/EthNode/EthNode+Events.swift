@@ -1,15 +1,15 @@
-import Chain
-import Consensus
-import DevP2P
-import EthWire
-import Gossip
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
-import Storage
-import Sync
-import Topics
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthWire
+import StarlingGossip
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
+import StarlingTopics
 
 // Dispatches the capabilities' events to the components that handle them.
 extension EthNode {

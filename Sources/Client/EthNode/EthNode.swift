@@ -1,15 +1,15 @@
-import Chain
-import Consensus
 import DequeModule
-public import DevP2P
-import Gossip
-import KeyValue
-import NodeCore
-import NodeRecord
-import Primitives
-public import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+public import StarlingDevP2P
+import StarlingEngines
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+public import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `st.txids`, `st.bft` and `st.tips`, and the consensus engine.
 ///

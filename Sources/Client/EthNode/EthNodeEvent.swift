@@ -1,7 +1,7 @@
-public import Primitives
-public import SansIO
-public import Storage
-public import Sync
+public import StarlingPrimitives
+public import StarlingSansIO
+public import StarlingStorage
+public import StarlingSync
 
 /// An event of a chain, for the log and for applications.
 public enum EthNodeEvent: Sendable {

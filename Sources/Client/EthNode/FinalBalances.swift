@@ -1,8 +1,8 @@
-import Chain
-import Execution
-package import KeyValue
-package import Primitives
-import Storage
+import StarlingBlocks
+import StarlingExecution
+package import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingStorage
 
 /// Reads the account balances that peer admission uses as stakes.
 package enum FinalBalances {

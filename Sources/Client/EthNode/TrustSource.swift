@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// The fork choice source of a node that can't verify seals.
 public enum TrustSource: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import Chain
+import StarlingBlocks
 
 /// The limits of the `eth` protocol, each with its source.
 package enum EthLimits {

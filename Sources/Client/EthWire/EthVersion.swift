@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// A version of the `eth` protocol.
 package enum EthVersion: UInt64, CaseIterable, Comparable, Sendable {

@@ -1,11 +1,11 @@
-package import Chain
-package import ConsensusPort
-import EthCrypto
-package import Execution
-import Primitives
-import RLP
-package import Storage
-import Trie
+package import StarlingBlocks
+package import StarlingConsensusAPI
+import StarlingEthCrypto
+package import StarlingExecution
+import StarlingPrimitives
+import StarlingRLP
+package import StarlingStorage
+import StarlingTrie
 
 /// Builds blocks from the drafts of a consensus. It neither seals nor stores them.
 package struct BlockBuilder: Sendable {

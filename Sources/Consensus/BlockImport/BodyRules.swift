@@ -1,8 +1,8 @@
-public import Chain
-public import ConsensusPort
-public import Primitives
-import RLP
-import Trie
+public import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingPrimitives
+import StarlingRLP
+import StarlingTrie
 
 /// Checks whether a body belongs to a header.
 public enum BodyRules {

@@ -1,4 +1,4 @@
-import Execution
+import StarlingExecution
 
 /// Divides the build time of a block so that non-terminating transactions can't keep the others out.
 ///

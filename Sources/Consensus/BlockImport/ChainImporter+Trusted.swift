@@ -1,9 +1,9 @@
-import Chain
-import ConsensusPort
-import KeyValue
-import Primitives
-package import SansIO
-import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingSansIO
+import StarlingStorage
 
 /// The range of the trusted chain that may join the local chain. The *trusted chain* consists of a block from a trusted
 /// source, such as a checkpoint or a consensus client, and its ancestors.

@@ -1,10 +1,10 @@
-package import Chain
-package import ConsensusPort
-package import Execution
-package import KeyValue
-package import Primitives
-package import SansIO
-package import Storage
+package import StarlingBlocks
+package import StarlingConsensusAPI
+package import StarlingExecution
+package import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingSansIO
+package import StarlingStorage
 
 /// Verifies blocks, executes them and adds them to the store, with one atomic batch per block.
 ///

@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-package import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingStorage
 
 /// Deletes the blocks after a canonical one, including finalized blocks and side branches. The node must be stopped.
 ///

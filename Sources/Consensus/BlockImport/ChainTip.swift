@@ -1,8 +1,8 @@
-import Chain
-import ConsensusPort
-import Execution
-import KeyValue
-package import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingExecution
+import StarlingKeyValue
+package import StarlingStorage
 
 /// The in-memory view of a chain between two updates: its head, its checkpoints, and cached execution results.
 package struct ChainTip: Sendable {

@@ -1,10 +1,10 @@
-package import Chain
-package import ConsensusPort
-package import Execution
-import KeyValue
-import Primitives
-package import SansIO
-package import Storage
+package import StarlingBlocks
+package import StarlingConsensusAPI
+package import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingSansIO
+package import StarlingStorage
 
 /// Performs one operation on a chain: a request of the consensus engine, or an import of blocks from peers.
 ///

@@ -1,7 +1,7 @@
-import Chain
-import ConsensusPort
-import Execution
-import Primitives
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingExecution
+import StarlingPrimitives
 
 /// The transactions that an engine has chosen for a block (`BlockDraft.transactions`).
 struct ChosenTransactions {

@@ -1,8 +1,8 @@
-import Chain
-import EthCrypto
-import KeyValue
-package import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingStorage
 
 /// Two final blocks at one height. It proves that too many validators are faulty, or have lost their data.
 package struct FinalityConflict: Hashable, Sendable, CustomStringConvertible {

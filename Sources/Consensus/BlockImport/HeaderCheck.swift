@@ -1,9 +1,9 @@
-package import Chain
-package import ConsensusPort
-import KeyValue
-package import Primitives
-package import SansIO
-package import Storage
+package import StarlingBlocks
+package import StarlingConsensusAPI
+import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingSansIO
+package import StarlingStorage
 
 /// Checks the fields and the seal of a header from a peer, as far as the local chain allows.
 package struct HeaderCheck: Sendable {

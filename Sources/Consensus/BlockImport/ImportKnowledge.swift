@@ -1,5 +1,5 @@
-package import ConsensusPort
-package import Primitives
+package import StarlingConsensusAPI
+package import StarlingPrimitives
 
 /// Results of earlier work on blocks, so that the import doesn't repeat it. The importer trusts them.
 package struct ImportKnowledge: Sendable {

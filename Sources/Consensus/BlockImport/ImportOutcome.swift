@@ -1,7 +1,7 @@
-package import Chain
-package import ConsensusPort
-package import Primitives
-package import Storage
+package import StarlingBlocks
+package import StarlingConsensusAPI
+package import StarlingPrimitives
+package import StarlingStorage
 
 /// The result of an import. If a block fails, the blocks before it stay imported.
 package struct ImportOutcome: Sendable {

@@ -1,10 +1,10 @@
-import Chain
-import ConsensusPort
-import Execution
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// The state of one call of `importBlocks` or `setHead`.
 struct ImportRun {

@@ -1,10 +1,10 @@
-package import Chain
-import ConsensusPort
-import Execution
-import KeyValue
-package import Primitives
-import SansIO
-import Storage
+package import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingExecution
+import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// The time limit for executing a peer's block, if gas doesn't bound it. Otherwise one block with an infinite loop would
 /// occupy every node for ever.

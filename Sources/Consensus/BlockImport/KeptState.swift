@@ -1,5 +1,5 @@
-import Execution
-import Primitives
+import StarlingExecution
+import StarlingPrimitives
 import Synchronization
 
 /// The in-memory state after the last block that was executed on a side branch. An import that builds on that block reuses it.

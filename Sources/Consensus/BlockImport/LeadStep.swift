@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// A move of the state tables to the parent of a payload, ahead of the chain (`StateLead`).
 ///

@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// The state changes of a stored block that isn't the head yet.
 ///

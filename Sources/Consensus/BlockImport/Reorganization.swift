@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// The move of the canonical chain from one block to another. For a child of the head, it only adds that block.
 ///

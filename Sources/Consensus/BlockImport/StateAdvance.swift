@@ -1,7 +1,7 @@
-package import Chain
-package import ConsensusPort
-package import Execution
-import Storage
+package import StarlingBlocks
+package import StarlingConsensusAPI
+package import StarlingExecution
+import StarlingStorage
 
 /// How far a call of `ChainImporter.advanceState` has moved the state.
 package struct StateAdvance: Sendable {

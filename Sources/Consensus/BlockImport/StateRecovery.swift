@@ -1,9 +1,9 @@
-package import Chain
-import ConsensusPort
-import Execution
-package import KeyValue
-import Primitives
-package import Storage
+package import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingExecution
+package import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingStorage
 
 /// How a node gets a state after a reorg whose fork point is below the state history.
 package enum StateRecovery: Sendable {

@@ -1,11 +1,11 @@
-import Chain
-import ConsensusPort
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
 /// One call of `ChainImporter.advanceState`.
 struct StateRun {

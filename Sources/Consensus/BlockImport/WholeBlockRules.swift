@@ -1,10 +1,10 @@
-import Chain
-import ConsensusPort
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
 /// Rules that concern neither the header alone nor the execution: the size of a block, and its ommers.
 struct WholeBlockRules {

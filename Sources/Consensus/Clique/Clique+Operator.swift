@@ -1,9 +1,9 @@
-import Chain
-public import ConsensusPort
-public import DevP2P
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingDevP2P
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 // go-ethereum's and Besu's methods for operators of signers.
 extension Clique {

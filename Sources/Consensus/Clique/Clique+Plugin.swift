@@ -1,7 +1,7 @@
-public import Chain
-public import ConsensusPort
-public import EthCrypto
-public import Primitives
+public import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingEthCrypto
+public import StarlingPrimitives
 
 extension Clique: ConsensusPlugin {
     public init?(genesis: Genesis, key: PrivateKey?) { self.init(genesis.config, key: key) }

@@ -1,7 +1,7 @@
-import Chain
-import ConsensusPort
-import DevP2P
-import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingDevP2P
+import StarlingStorage
 
 // Drives a `TwinBranch`: jobs draft and seal its blocks, and the chain builds and imports them.
 extension Clique {

@@ -1,10 +1,10 @@
-public import Chain
-public import ConsensusPort
-public import DevP2P
-public import EthCrypto
-public import Primitives
-import SansIO
-import Storage
+public import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingDevP2P
+public import StarlingEthCrypto
+public import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// A signer of a Clique chain (EIP-225), or a node that only follows one.
 ///

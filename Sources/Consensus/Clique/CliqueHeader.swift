@@ -1,8 +1,8 @@
-public import Chain
-public import ConsensusPort
-public import EthCrypto
-public import Primitives
-import RLP
+public import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingEthCrypto
+public import StarlingPrimitives
+import StarlingRLP
 
 /// How Clique uses the header fields (EIP-225).
 ///

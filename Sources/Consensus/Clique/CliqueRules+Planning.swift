@@ -1,8 +1,8 @@
-import Chain
-public import ConsensusPort
-public import Primitives
-public import SansIO
-public import Storage
+import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingPrimitives
+public import StarlingSansIO
+public import StarlingStorage
 
 extension CliqueRules {
     /// Plans the block that `signer` may produce after `head`; nil if it may not sign that block.

@@ -1,9 +1,9 @@
-import Chain
-public import ConsensusPort
-import KeyValue
-import Primitives
-import RLP
-public import Storage
+import StarlingBlocks
+public import StarlingConsensusAPI
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+public import StarlingStorage
 
 // Snapshots in the store.
 extension CliqueRules {

@@ -1,6 +1,6 @@
-import Chain
-import Primitives
-public import Storage
+import StarlingBlocks
+import StarlingPrimitives
+public import StarlingStorage
 
 /// A change of the period or the signers that the genesis file schedules: a section `clique@BLOCK` of the config.
 struct CliqueTransition: Sendable {

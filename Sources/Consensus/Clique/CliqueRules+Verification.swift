@@ -1,8 +1,8 @@
-public import Chain
-public import ConsensusPort
-public import Primitives
-public import SansIO
-public import Storage
+public import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingPrimitives
+public import StarlingSansIO
+public import StarlingStorage
 
 extension CliqueRules {
     /// Checks the rules of go-ethereum's `verifyHeader`, in a different order. The seal is checked before any ancestor

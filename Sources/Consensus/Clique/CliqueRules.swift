@@ -1,9 +1,9 @@
-public import Chain
-public import ConsensusPort
-import EthCrypto
-public import Primitives
-import SansIO
-public import Storage
+public import StarlingBlocks
+public import StarlingConsensusAPI
+import StarlingEthCrypto
+public import StarlingPrimitives
+import StarlingSansIO
+public import StarlingStorage
 
 /// Proof of authority by EIP-225, compatible with go-ethereum and Besu. A list of signers takes turns, each signer
 /// may sign at most one of any `n/2 + 1` consecutive blocks, and votes in the headers change the list.

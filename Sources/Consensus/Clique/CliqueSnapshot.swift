@@ -1,7 +1,7 @@
-public import Chain
-public import ConsensusPort
-public import Primitives
-public import RLP
+public import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingPrimitives
+public import StarlingRLP
 
 /// The signers and pending votes after a given block (EIP-225).
 ///

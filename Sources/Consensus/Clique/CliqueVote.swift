@@ -1,5 +1,5 @@
-public import Primitives
-public import RLP
+public import StarlingPrimitives
+public import StarlingRLP
 
 /// A signer's vote about an address: whether it should be a signer (EIP-225).
 public struct CliqueVote: Hashable, Sendable {

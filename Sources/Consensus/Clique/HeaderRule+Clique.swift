@@ -1,4 +1,4 @@
-public import ConsensusPort
+public import StarlingConsensusAPI
 
 extension HeaderRule {
     /// EIP-225: the beneficiary and the nonce of a checkpoint are zero.

@@ -1,8 +1,8 @@
-import Chain
-import ConsensusPort
-import EthCrypto
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingStorage
 
 /// Replaces the newest blocks of a test network, whose signers' keys are known, with a branch that every node prefers.
 ///

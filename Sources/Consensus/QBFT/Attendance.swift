@@ -1,7 +1,7 @@
-import Chain
-import DevP2P
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingStorage
 
 /// Tracks which validators are absent, and whether another node uses this node's key. It only informs the operator.
 ///

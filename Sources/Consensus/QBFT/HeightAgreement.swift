@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingStorage
 
 /// One validator's QBFT state machine for one height.
 ///

@@ -1,12 +1,12 @@
-import BlockImport
-import Chain
-import ConsensusPort
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlockImport
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
 /// Validates the messages for one height, on a worker thread.
 ///

@@ -1,6 +1,6 @@
-import DevP2P
-import EthCrypto
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingSansIO
 
 /// Messages that await validation or their height. Each peer has a quota.
 struct MessageQueue: Sendable {

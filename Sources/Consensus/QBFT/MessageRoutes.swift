@@ -1,8 +1,8 @@
-import Chain
-import ConsensusPort
-import DevP2P
-import EthCrypto
-import Primitives
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// Chooses between `istanbul/100`, which reaches peers whose node key is a validator's, and `sendToValidators`, which reaches all
 /// Starling nodes.

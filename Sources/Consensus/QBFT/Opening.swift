@@ -1,9 +1,9 @@
-import Chain
-import ConsensusPort
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// The state that a node loads from disk at the start of a height.
 struct Opening: Sendable {

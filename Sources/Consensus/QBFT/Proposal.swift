@@ -1,5 +1,5 @@
-import Chain
-import RLP
+import StarlingBlocks
+import StarlingRLP
 
 /// The signed content of a proposal message.
 struct Proposal: SignedContent {

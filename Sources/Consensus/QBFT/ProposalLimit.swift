@@ -1,4 +1,4 @@
-import Chain
+import StarlingBlocks
 
 /// Adapts the size and the execution time of a validator's proposals to the network.
 ///

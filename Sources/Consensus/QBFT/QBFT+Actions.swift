@@ -1,12 +1,12 @@
-import Chain
-public import ConsensusPort
-public import DevP2P
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
 // Performs the actions of the agreement: timers, blocks, messages and the voting record.
 extension QBFT {

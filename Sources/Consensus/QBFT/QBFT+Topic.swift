@@ -1,7 +1,7 @@
-import ConsensusPort
-public import DevP2P
-import SansIO
-import Storage
+import StarlingConsensusAPI
+public import StarlingDevP2P
+import StarlingSansIO
+import StarlingStorage
 
 // The messages of `sendToValidators`, which all nodes of the chain relay.
 //

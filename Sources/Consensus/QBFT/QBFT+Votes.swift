@@ -1,6 +1,6 @@
-import Chain
-import ConsensusPort
-import Primitives
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingPrimitives
 
 // A block carries one vote, so a proposer has to choose among its operator's proposals.
 extension QBFT {

@@ -1,12 +1,12 @@
-public import Chain
-public import ConsensusPort
-public import DevP2P
-public import EthCrypto
-import KeyValue
-public import Primitives
-import RLP
-import SansIO
-import Storage
+public import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingDevP2P
+public import StarlingEthCrypto
+import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
 /// The QBFT consensus engine, for validators and for nodes that only follow the chain. It interoperates with Besu
 /// (`istanbul/100`).

@@ -1,4 +1,4 @@
-import Chain
+import StarlingBlocks
 
 /// The settings of QBFT: the section `qbft` of a genesis file's config, under Besu's names.
 public struct QBFTConfig: Hashable, Sendable {

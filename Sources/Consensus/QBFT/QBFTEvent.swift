@@ -1,5 +1,5 @@
-public import ConsensusPort
-public import Primitives
+public import StarlingConsensusAPI
+public import StarlingPrimitives
 
 /// An event that the QBFT engine reports to the application.
 public enum QBFTEvent: Hashable, Accusation, CustomStringConvertible {

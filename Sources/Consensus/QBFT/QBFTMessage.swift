@@ -1,9 +1,9 @@
-import Chain
-public import ConsensusPort
-public import DevP2P
-import EthCrypto
-import Primitives
-public import RLP
+import StarlingBlocks
+public import StarlingConsensusAPI
+public import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+public import StarlingRLP
 
 /// An `istanbul/100` message, in Besu's wire format.
 ///

@@ -1,4 +1,4 @@
-public import Storage
+public import StarlingStorage
 
 extension QBFTRules {
     public func blockInterval(after head: ChainHead, hasTransactions: Bool) -> UInt64? {

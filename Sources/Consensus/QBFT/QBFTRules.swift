@@ -1,11 +1,11 @@
-public import Chain
-public import ConsensusPort
-import EthCrypto
-import KeyValue
-public import Primitives
-import RLP
-public import SansIO
-public import Storage
+public import StarlingBlocks
+public import StarlingConsensusAPI
+import StarlingEthCrypto
+import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
+public import StarlingSansIO
+public import StarlingStorage
 
 /// The rules of QBFT, compatible with Besu and GoQuorum. A quorum of validators seals each block, which gives instant
 /// finality. The validator set changes through votes in the headers.

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// A change to the settings or the validator set that the genesis file schedules: a section `qbft@BLOCK` of the config.
 struct QBFTTransition: Sendable {

@@ -1,6 +1,6 @@
-import Chain
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingRLP
 
 /// The signed content of a round change message: its author abandons all earlier rounds.
 struct RoundChange: SignedContent {

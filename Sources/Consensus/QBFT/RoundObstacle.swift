@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The reason why the current round is unlikely to decide a block, judging by the rounds that the validators have reached.
 enum RoundObstacle: Hashable, Sendable {

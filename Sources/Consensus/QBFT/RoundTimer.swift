@@ -1,5 +1,5 @@
-import Chain
-import SansIO
+import StarlingBlocks
+import StarlingSansIO
 
 /// The round timeout of one height, with exponential back-off.
 ///

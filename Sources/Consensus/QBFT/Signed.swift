@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import RLP
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 
 /// The signed fields of a message.
 protocol SignedContent: RLPEncodable, RLPDecodable, Hashable, Sendable {

@@ -1,8 +1,8 @@
-import Chain
-import ConsensusPort
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// A call of Besu's `qbft_getSignerMetrics`, which counts each validator's proposals in a range of blocks.
 struct SignerMetrics: Sendable {

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// The validators of one height.
 struct ValidatorSet: Hashable, Sendable {

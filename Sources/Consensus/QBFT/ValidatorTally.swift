@@ -1,6 +1,6 @@
-import Chain
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingRLP
 
 /// The validator set after a block, and the pending votes to change it.
 ///

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// The decoded content of a message that has passed `MessageCheck`.
 enum VerifiedMessage: Hashable, Sendable {

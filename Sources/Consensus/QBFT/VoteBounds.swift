@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Limits the messages that a node checks, accepts and relays per validator. A faulty validator can sign any number of
 /// votes, for any number of rounds.

@@ -1,4 +1,4 @@
-import RLP
+import StarlingRLP
 
 /// The state that a validator persists so that it doesn't equivocate after a restart.
 struct VotingRecord: Hashable, Sendable {

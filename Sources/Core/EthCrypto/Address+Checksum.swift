@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 extension Address {
     /// The mixed-case checksum encoding (EIP-55) that wallets display. web3.py accepts no other form.

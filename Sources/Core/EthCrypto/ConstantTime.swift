@@ -1,5 +1,5 @@
 import CLibCrypto
-public import Primitives
+public import StarlingPrimitives
 
 /// Whether `a` and `b` are equal, in a time that depends on their lengths only: a comparison that stops at the first
 /// difference tells a forger how many bytes of a MAC are right.

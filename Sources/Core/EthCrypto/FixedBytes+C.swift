@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 extension FixedBytes {
     /// The value whose `byteCount` bytes a C function writes.

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The key derivation HKDF with SHA-256 (RFC 5869).
 package enum HKDFSHA256 {

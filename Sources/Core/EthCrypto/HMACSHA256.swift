@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// HMAC with SHA-256 (RFC 2104), which authenticates ECIES messages.
 ///

@@ -1,5 +1,5 @@
 import CKeccak
-public import Primitives
+public import StarlingPrimitives
 
 /// Many messages at once: on a CPU that permutes several states together (AVX2 four, AVX-512 eight), this takes a half
 /// to a fifth of the time of one call per message. Lengths may differ. Used for trie nodes, transactions and keys.

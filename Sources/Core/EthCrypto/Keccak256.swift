@@ -1,5 +1,5 @@
 import CKeccak
-public import Primitives
+public import StarlingPrimitives
 
 /// Keccak-256 as Ethereum uses it: the padding of the original submission, not that of FIPS 202's SHA3-256.
 ///

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 extension NodeID {
     /// The proof of work of the id: the number of leading zero bits of its Keccak-256. On average 2^n keys must be

@@ -1,5 +1,5 @@
 import CLibCrypto
-package import Primitives
+package import StarlingPrimitives
 
 /// ECDSA on the curve P-256 (FIPS 186-5), also called secp256r1, with libcrypto's arithmetic.
 package enum P256 {

@@ -1,5 +1,5 @@
 import CSecp256k1
-public import Primitives
+public import StarlingPrimitives
 
 /// A private key of secp256k1: a number from 1 to the order of the group minus one.
 ///

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 extension PublicKey {
     /// Checks the key.

@@ -1,5 +1,5 @@
 import CLibCrypto
-public import Primitives
+public import StarlingPrimitives
 
 /// SHA-256 (FIPS 180-4). Ethereum hashes with Keccak; SHA-256 is the hash of the key derivation and MAC of ECIES.
 public enum SHA256 {

@@ -1,6 +1,6 @@
 import CLibCrypto
 package import CSecp256k1
-package import Primitives
+package import StarlingPrimitives
 
 /// libsecp256k1's context, and conversions between its points and `PublicKey`.
 package enum Secp256k1 {

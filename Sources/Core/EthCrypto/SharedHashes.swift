@@ -1,5 +1,5 @@
 import CLibCrypto
-import Primitives
+import StarlingPrimitives
 import Synchronization
 
 /// A cache of the Keccak-256 hashes of long inputs, for a simulation in which every node hashes the same large transactions.

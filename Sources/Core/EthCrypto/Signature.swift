@@ -1,5 +1,5 @@
 import CSecp256k1
-public import Primitives
+public import StarlingPrimitives
 
 /// An ECDSA signature on secp256k1, with the two bits needed to recover the signer's public key.
 ///

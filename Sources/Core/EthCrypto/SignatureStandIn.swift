@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// Takes the place of secp256k1 while a simulation runs on a thread: it makes signatures without the curve, and counts checks.
 package protocol SignatureStandIn: AnyObject, Sendable {

@@ -1,5 +1,5 @@
-import Primitives
 import StarlingLibC
+import StarlingPrimitives
 
 /// The descriptor of an open file, pipe or terminal to write to. Errors are returned: neither a reader that closes the
 /// pipe nor a full disk ends the process.

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 import Synchronization
 
 /// A thread-safe cache of values that a hash determines, so that no entry becomes stale.

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// An error from opening, reading or writing a store.
 public indirect enum StorageError: Error, Hashable, Sendable {

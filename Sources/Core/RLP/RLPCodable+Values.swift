@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 // Numbers, hashes and arrays as items of their own: `UInt64(rlp:)`, `hash.rlp`. Reader and writer have overloads for these types,
 // which the compiler prefers to those for any `RLPCodable`.

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 // Inlinable, so that each is specialised for the type that it reads.
 extension RLPReader {

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// A sequential, zero-copy reader of RLP items.
 ///

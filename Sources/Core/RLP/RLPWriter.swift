@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// Appends RLP items to a byte array (Ethereum yellow paper, appendix B).
 ///

@@ -1,4 +1,4 @@
-package import SansIO
+package import StarlingSansIO
 
 /// The queue in front of a link with a limited bandwidth.
 package struct Bottleneck: Sendable {

@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// A request for a fault, from the command line, the dashboard or a disruptoor file. All values are strings with units.
 package struct FaultOrder: Codable, Hashable, Sendable {

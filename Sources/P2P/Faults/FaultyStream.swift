@@ -1,5 +1,5 @@
 import DequeModule
-package import SansIO
+package import StarlingSansIO
 
 /// One direction of a TCP connection over a faulty link. It holds bytes until they are due, and never loses or reorders any.
 package struct FaultyStream<Piece> {

@@ -1,4 +1,4 @@
-package import SansIO
+package import StarlingSansIO
 
 /// The fault on the packets that one node sends to another. Times are in seconds.
 package struct LinkFault: Codable, Hashable, Sendable {

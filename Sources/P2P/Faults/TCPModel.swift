@@ -1,4 +1,4 @@
-package import SansIO
+package import StarlingSansIO
 
 /// A model of how TCP turns packet loss into delay. The congestion window isn't modelled.
 package enum TCPModel {

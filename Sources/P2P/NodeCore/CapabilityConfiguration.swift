@@ -1,6 +1,6 @@
-public import DevP2P
-public import KeyValue
-public import SansIO
+public import StarlingDevP2P
+public import StarlingKeyValue
+public import StarlingSansIO
 
 /// The configuration of a capability that needs nothing from the node's store when it opens.
 public struct CapabilityConfiguration<C: Capability>: HostConfiguration {

@@ -1,7 +1,7 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The state of a TCP connection.
 struct Connection: Sendable {

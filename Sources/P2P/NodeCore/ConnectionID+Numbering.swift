@@ -1,4 +1,4 @@
-public import DevP2P
+public import StarlingDevP2P
 
 // The node assigns even IDs to dialed connections, and the driver odd IDs to accepted ones, so they need not
 // coordinate.

@@ -1,8 +1,7 @@
-package import DevP2P
-package import Reach
 package import StarlingAdmission
-package import StarlingSockets
-package import Topics
+package import StarlingDevP2P
+package import StarlingNAT
+package import StarlingTopics
 
 /// The typed content of `HostEffect.event`: a host's output for the kernel or the application.
 package indirect enum HostEvent: Sendable {

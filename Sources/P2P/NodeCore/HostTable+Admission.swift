@@ -1,7 +1,7 @@
-import DevP2P
-import Discovery
-import Primitives
 import StarlingAdmission
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingPrimitives
 
 // The kernel's requests to the admission gate. A node without a gate allows everything.
 extension HostTable {

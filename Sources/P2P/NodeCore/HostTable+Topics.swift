@@ -1,9 +1,9 @@
 import DequeModule
-import DevP2P
-import EthCrypto
-import Primitives
-import SansIO
-import Topics
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingTopics
 
 // Routes requests and events between the registered hosts, `topics/2` and `st.piece/1`.
 extension HostTable {

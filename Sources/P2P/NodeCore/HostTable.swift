@@ -1,9 +1,9 @@
 import DequeModule
-import DevP2P
-import Reach
-import SansIO
 import StarlingAdmission
-import Topics
+import StarlingDevP2P
+import StarlingNAT
+import StarlingSansIO
+import StarlingTopics
 
 /// Identifies one of a node's hosts. The cases are in the order of their capabilities.
 enum HostID: Hashable, Sendable {

@@ -1,8 +1,7 @@
-package import DevP2P
-package import NodeLists
-package import Primitives
-package import Reach
-package import StarlingSockets
+package import StarlingDevP2P
+package import StarlingNAT
+package import StarlingNodeLists
+package import StarlingPrimitives
 
 /// An action that the kernel requests from its driver, which performs effects in order. The runtime, the simulator and the
 /// recorder switch over it exhaustively.

@@ -1,13 +1,13 @@
-import DevP2P
-import Discovery
-import EthCrypto
-import NodeRecord
-import PeerBook
-import Primitives
-import Reach
-import SansIO
 import StarlingAdmission
-import Topics
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNAT
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingTopics
 
 // Creates the kernel's components from the settings.
 extension NodeConfiguration {

@@ -1,10 +1,10 @@
-public import Discovery
-public import EthCrypto
-public import NodeRecord
-package import PeerBook
-public import Primitives
-public import Reach
 public import StarlingAdmission
+public import StarlingDiscovery
+public import StarlingEthCrypto
+public import StarlingNAT
+public import StarlingNodeRecord
+package import StarlingPeerBook
+public import StarlingPrimitives
 
 /// A node's address settings in addition to `NodeConfiguration.advertisedIP`.
 public struct AddressOptions: Sendable, Hashable {

@@ -1,15 +1,14 @@
 import DequeModule
-import DevP2P
-import Discovery
-import EthCrypto
-import NodeRecord
-import PeerBook
-import Primitives
-import Reach
-import SansIO
 import StarlingAdmission
-import StarlingSockets
-import Topics
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNAT
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingTopics
 
 // Calls the hosts of capabilities, and performs their effects.
 extension NodeCore {

@@ -1,12 +1,12 @@
-import DevP2P
-import Discovery
-import EthCrypto
-import NodeRecord
-import PeerBook
-import Primitives
-import Reach
-import SansIO
 import StarlingAdmission
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNAT
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 
 // The connection lifecycle: TCP, RLPx handshake, Hello, session, close.
 extension NodeCore {

@@ -1,10 +1,10 @@
-import DevP2P
-import Discovery
-package import NodeRecord
-import PeerBook
-package import Primitives
-import Reach
-import SansIO
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingNAT
+package import StarlingNodeRecord
+import StarlingPeerBook
+package import StarlingPrimitives
+import StarlingSansIO
 
 extension NodeCore {
     /// The addresses at which a node may accept connections. They may be outdated or false.

@@ -1,11 +1,11 @@
-import DevP2P
-import Discovery
-import EthCrypto
-import NodeRecord
-import PeerBook
-import Primitives
-import Reach
-import SansIO
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNAT
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 
 extension KernelEffect {
     /// The effect as an order for a connection through a relay; nil if it concerns no connection.

@@ -1,9 +1,9 @@
-import DevP2P
-import Discovery
-import NodeRecord
-import PeerBook
-import Primitives
-import Reach
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingNAT
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
 
 /// The pending requests of applications' protocols over discv5 (TALKREQ), in both directions.
 struct TalkTable: Sendable {

@@ -1,6 +1,5 @@
-import DevP2P
-import SansIO
-import StarlingSockets
+import StarlingDevP2P
+import StarlingSansIO
 
 // Sends messages and runs serving jobs within the upload limits.
 extension NodeCore {

@@ -1,15 +1,15 @@
 import DequeModule
-public import DevP2P
-package import Discovery
-import EthCrypto
-public import KeyValue
-import NodeLists
-import NodeRecord
-package import PeerBook
-import Primitives
-import Reach
-public import SansIO
 import StarlingAdmission
+public import StarlingDevP2P
+package import StarlingDiscovery
+import StarlingEthCrypto
+public import StarlingKeyValue
+import StarlingNAT
+import StarlingNodeLists
+import StarlingNodeRecord
+package import StarlingPeerBook
+import StarlingPrimitives
+public import StarlingSansIO
 
 /// A node: connections, discovery, peers and capabilities, composed into one deterministic state machine. It knows no
 /// chain; capabilities define all messages after Hello.

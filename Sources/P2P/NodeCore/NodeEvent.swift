@@ -1,8 +1,8 @@
-public import DevP2P
-public import PeerBook
-public import Primitives
-package import Reach
-import Topics
+public import StarlingDevP2P
+package import StarlingNAT
+public import StarlingPeerBook
+public import StarlingPrimitives
+import StarlingTopics
 
 /// An event that a node emits, for applications and logging.
 ///

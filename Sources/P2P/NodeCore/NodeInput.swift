@@ -1,11 +1,10 @@
-public import DevP2P
-public import NodeLists
-public import NodeRecord
-public import PeerBook
-public import Primitives
-public import Reach
 public import StarlingAdmission
-public import StarlingSockets
+public import StarlingDevP2P
+public import StarlingNAT
+public import StarlingNodeLists
+public import StarlingNodeRecord
+public import StarlingPeerBook
+public import StarlingPrimitives
 
 /// An input to a node. The driver delivers inputs serially, on the node's event loop.
 public enum NodeInput: Sendable {

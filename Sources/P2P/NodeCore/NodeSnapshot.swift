@@ -1,11 +1,11 @@
-public import DevP2P
-package import Discovery
-public import NodeRecord
-public import PeerBook
-package import Primitives
-package import Reach
-public import SansIO
 package import StarlingAdmission
+public import StarlingDevP2P
+package import StarlingDiscovery
+package import StarlingNAT
+public import StarlingNodeRecord
+public import StarlingPeerBook
+package import StarlingPrimitives
+public import StarlingSansIO
 
 /// A point-in-time view of a node's state, for JSON-RPC, metrics, the dashboard and monitoring.
 ///

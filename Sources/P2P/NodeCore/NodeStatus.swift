@@ -1,11 +1,11 @@
-public import DevP2P
-package import Discovery
-public import NodeRecord
-public import PeerBook
-package import Primitives
-import Reach
-public import SansIO
-import Topics
+public import StarlingDevP2P
+package import StarlingDiscovery
+import StarlingNAT
+public import StarlingNodeRecord
+public import StarlingPeerBook
+package import StarlingPrimitives
+public import StarlingSansIO
+import StarlingTopics
 
 /// A summary of a node's state that is cheap to read, for callers that poll many nodes, such as simulations.
 public struct NodeStatus: Sendable {

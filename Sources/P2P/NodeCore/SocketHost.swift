@@ -1,6 +1,5 @@
-package import DevP2P
-package import SansIO
-package import StarlingSockets
+package import StarlingDevP2P
+package import StarlingSansIO
 
 /// Runs a `SocketProtocol` as a host of the node core. A node has at most one; compose several protocols into one type.
 package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {

@@ -1,8 +1,7 @@
-package import DevP2P
-package import KeyValue
-package import SansIO
 import StarlingAdmission
-package import StarlingSockets
+package import StarlingDevP2P
+package import StarlingKeyValue
+package import StarlingSansIO
 
 /// The configuration of a node's `SocketProtocol`.
 package struct SocketHostConfiguration<Hosted: SocketProtocol>: SocketHosting {

@@ -1,4 +1,4 @@
-package import NodeRecord
+package import StarlingNodeRecord
 
 /// A lenient parser for text files that list nodes.
 ///

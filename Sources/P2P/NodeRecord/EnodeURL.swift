@@ -1,5 +1,5 @@
-import EthCrypto
-public import Primitives
+import StarlingEthCrypto
+public import StarlingPrimitives
 
 /// A node URL: `enode://<public key as 128 hex digits>@<host>:<TCP port>[?discport=<UDP port>]`.
 ///

@@ -1,5 +1,5 @@
-package import EthCrypto
-package import SansIO
+package import StarlingEthCrypto
+package import StarlingSansIO
 
 /// The local node's record (ENR). It is re-signed with the next sequence number only when a pair changes.
 package struct LocalNodeRecord: Sendable {

@@ -1,5 +1,5 @@
-import EthCrypto
-public import Primitives
+import StarlingEthCrypto
+public import StarlingPrimitives
 
 /// A node's public key and network address, as found by discovery and used for dialing.
 public struct NodeContact: Hashable, Sendable {

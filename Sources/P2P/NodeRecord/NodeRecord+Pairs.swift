@@ -1,5 +1,5 @@
-public import Primitives
-import RLP
+public import StarlingPrimitives
+import StarlingRLP
 
 extension NodeRecord {
     /// The keys defined by EIP-778 and by the Ethereum clients.

@@ -1,6 +1,6 @@
-import EthCrypto
-public import Primitives
-import RLP
+import StarlingEthCrypto
+public import StarlingPrimitives
+import StarlingRLP
 
 /// An Ethereum Node Record (ENR, EIP-778): key-value pairs that describe a node, signed with its key.
 ///

@@ -1,6 +1,6 @@
-package import EthCrypto
-package import Primitives
-import RLP
+package import StarlingEthCrypto
+package import StarlingPrimitives
+import StarlingRLP
 
 /// The key-value pairs of an unsigned node record.
 ///

@@ -1,4 +1,4 @@
-public import RLP
+public import StarlingRLP
 
 /// An error in decoding, parsing or verifying a node record.
 public enum NodeRecordError: Error, Hashable, Sendable {

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// A node as specified by an operator: an `enode://` URL with an address or a host name, or an `enr:` record.
 public enum NodeReference: Sendable, Hashable, CustomStringConvertible {

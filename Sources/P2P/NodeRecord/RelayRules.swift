@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// Which addresses are accepted from another node (go-ethereum's `netutil.CheckRelay`). The rules apply to each address
 /// that comes from a peer: in `Neighbors`, in statements about our own endpoint, in peer exchange.

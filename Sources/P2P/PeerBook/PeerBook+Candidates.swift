@@ -1,8 +1,8 @@
-package import DevP2P
-import EthCrypto
-package import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingDevP2P
+import StarlingEthCrypto
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 extension PeerBook {
     /// Adds or updates a dial candidate.

@@ -1,7 +1,7 @@
-package import DevP2P
-import EthCrypto
-package import Primitives
-package import SansIO
+package import StarlingDevP2P
+import StarlingEthCrypto
+package import StarlingPrimitives
+package import StarlingSansIO
 
 // Connection setup, from the key exchange to an open session.
 extension PeerBook {

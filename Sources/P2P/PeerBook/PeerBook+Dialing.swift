@@ -1,7 +1,7 @@
-package import DevP2P
-package import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingDevP2P
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// The reason that a candidate isn't dialed now, in the order in which `PeerBook.checkDial` checks them.
 package enum DialRefusal: Hashable, Sendable {

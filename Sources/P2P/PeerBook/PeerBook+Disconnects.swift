@@ -1,7 +1,7 @@
-package import DevP2P
-import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingDevP2P
+import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 // Disconnects and dial backoff.
 extension PeerBook {

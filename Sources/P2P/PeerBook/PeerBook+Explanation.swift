@@ -1,6 +1,6 @@
-public import DevP2P
-public import Primitives
-public import SansIO
+public import StarlingDevP2P
+public import StarlingPrimitives
+public import StarlingSansIO
 
 /// A peer's penalty score and its contributions.
 public struct PeerReputation: Hashable, Sendable {

@@ -1,8 +1,8 @@
-import DevP2P
-package import NodeRecord
-import Primitives
-import RLP
-package import SansIO
+import StarlingDevP2P
+package import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+package import StarlingSansIO
 
 // The state that persists across restarts: scores, bans and good contacts, including the anchors.
 extension PeerBook {

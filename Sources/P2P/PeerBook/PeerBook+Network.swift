@@ -1,6 +1,6 @@
-import DevP2P
-package import Primitives
-package import SansIO
+import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingSansIO
 
 // Support for NAT traversal and network changes.
 extension PeerBook {

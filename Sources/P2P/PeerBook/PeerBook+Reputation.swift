@@ -1,6 +1,6 @@
-package import DevP2P
-package import Primitives
-package import SansIO
+package import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingSansIO
 
 extension PeerBook {
     // MARK: Queries

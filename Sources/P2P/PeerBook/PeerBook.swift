@@ -1,7 +1,7 @@
-package import DevP2P
-package import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingDevP2P
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// The peer management state machine, which decides whom to dial, admit and disconnect.
 ///

@@ -1,6 +1,6 @@
-import DevP2P
-public import Primitives
-import SansIO
+import StarlingDevP2P
+public import StarlingPrimitives
+import StarlingSansIO
 
 extension PeerEvent {
     /// The cases of `PeerEvent` without their associated values. The raw values are stable.

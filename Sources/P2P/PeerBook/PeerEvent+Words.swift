@@ -1,4 +1,4 @@
-public import DevP2P
+public import StarlingDevP2P
 
 // Human-readable text for logs. Programs should use the raw values and `PeerEvent.label`, which are stable.
 

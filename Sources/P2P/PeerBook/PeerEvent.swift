@@ -1,6 +1,6 @@
-public import DevP2P
-public import Primitives
-public import SansIO
+public import StarlingDevP2P
+public import StarlingPrimitives
+public import StarlingSansIO
 
 /// A peer management decision and its reason, for logs, metrics and diagnosing why a node isn't connected.
 public enum PeerEvent: Hashable, Sendable {

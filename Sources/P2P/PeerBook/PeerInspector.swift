@@ -1,7 +1,7 @@
-import DevP2P
-package import NodeRecord
-package import Primitives
-package import SansIO
+import StarlingDevP2P
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// The peer book's view of one node, which explains why it is or isn't connected.
 package struct DialStatus: Sendable {

@@ -1,5 +1,5 @@
-package import DevP2P
-package import SansIO
+package import StarlingDevP2P
+package import StarlingSansIO
 
 /// A log of recent peer management decisions.
 ///

@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 /// The recipient's response to auth, in the form of EIP-8 (rlpx.md, "Initial Handshake").
 struct AckMessage {

@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import RLP
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 
 /// The initiator's first message, in the form of EIP-8 (rlpx.md, "Initial Handshake").
 struct AuthMessage {

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The frames of a stream that encrypts by itself: `code (2 bytes) ‖ length (3 bytes) ‖ payload`, big-endian.
 enum CompactFrame {

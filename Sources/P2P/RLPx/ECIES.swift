@@ -1,6 +1,6 @@
-package import EthCrypto
-package import Primitives
-package import SansIO
+package import StarlingEthCrypto
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// Encryption to a public key, as in the RLPx handshake (rlpx.md of the devp2p specification, "ECIES Encryption").
 ///

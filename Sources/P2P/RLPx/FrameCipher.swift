@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// The ciphers and MACs of both directions of one connection.
 struct FrameCipher: ~Copyable, Sendable {

@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// The MACs of one direction's frames: a running Keccak-256 into which every MAC is mixed (rlpx.md, "Frame MACs").
 ///

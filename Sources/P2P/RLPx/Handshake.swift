@@ -1,7 +1,7 @@
-package import EthCrypto
-package import Primitives
-import RLP
-package import SansIO
+package import StarlingEthCrypto
+package import StarlingPrimitives
+import StarlingRLP
+package import StarlingSansIO
 
 /// The key exchange at the start of an RLPx connection, for one end of it (rlpx.md, "Initial Handshake").
 ///

@@ -1,7 +1,7 @@
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 
 /// The encoding of auth and ack: `size (2, big-endian) || ECIES(message || padding)`, the size authenticated (EIP-8).
 enum HandshakeEnvelope {

@@ -1,5 +1,5 @@
-public import EthCrypto
-public import Primitives
+public import StarlingEthCrypto
+public import StarlingPrimitives
 
 /// The secrets that both ends share after the key exchange, as one end uses them: the input of `FrameCodec`.
 public struct HandshakeSecrets: Sendable {

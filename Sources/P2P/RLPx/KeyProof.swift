@@ -1,6 +1,6 @@
-package import EthCrypto
-package import Primitives
-import RLP
+package import StarlingEthCrypto
+package import StarlingPrimitives
+import StarlingRLP
 
 /// Authenticates the nodes at the ends of a stream that is already encrypted, as in go-ethereum's QUIC draft
 /// (docs/specs/transports.md).

@@ -1,4 +1,4 @@
-public import RLP
+public import StarlingRLP
 
 /// A violation of the RLPx protocol by the peer, after which the connection must be closed.
 public enum RLPxError: Error, Hashable, Sendable {

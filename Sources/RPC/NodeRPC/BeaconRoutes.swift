@@ -1,10 +1,10 @@
-import Chain
 import NIOCore
 import NIOHTTP1
-import Primitives
+import StarlingBlocks
 import StarlingDevChain
 import StarlingHTTP
 import StarlingJSONRPC
+import StarlingPrimitives
 
 /// The Beacon API routes with which rollup nodes read blobs.
 ///

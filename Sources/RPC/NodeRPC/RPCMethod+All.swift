@@ -1,9 +1,9 @@
-import Primitives
 import StarlingDevChain
 import StarlingEngineAPI
 import StarlingEthRPC
 public import StarlingJSONRPC
 import StarlingMonitoring
+import StarlingPrimitives
 import StarlingTraceRPC
 
 extension RPCMethod {

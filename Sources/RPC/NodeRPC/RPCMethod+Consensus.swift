@@ -1,5 +1,5 @@
-public import Consensus
-import EthService
+public import StarlingEngines
+import StarlingEthRuntime
 public import StarlingJSONRPC
 import StarlingPlugins
 public import StarlingRuntime

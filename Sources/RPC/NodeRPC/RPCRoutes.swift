@@ -1,12 +1,12 @@
 import Logging
 import NIOHTTP1
-import Primitives
-import SansIO
 import StarlingEngineAPI
 import StarlingEthRPC
 import StarlingHTTP
 import StarlingJSONRPC
 import StarlingMonitoring
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The HTTP routes of the RPC server.
 final class RPCRoutes: Sendable {

@@ -1,12 +1,12 @@
 public import Logging
-import Primitives
-import SansIO
 import StarlingDevChain
 import StarlingEngineAPI
 public import StarlingEthRPC
 public import StarlingHTTP
 public import StarlingJSONRPC
 import StarlingMonitoring
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Answers JSON-RPC over HTTP and WebSocket for a node, and on the same port metrics and a status page.
 ///

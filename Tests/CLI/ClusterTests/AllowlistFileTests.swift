@@ -1,14 +1,14 @@
-import Chain
-import EthCrypto
 import Foundation
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestIO
 import Testing
 
-@testable import CommandSupport
-@testable import NodeCommands
+@testable import StarlingCommandSupport
+@testable import StarlingNodeCommands
 
 @Suite("Allowlist files")
 struct AllowlistFileTests {

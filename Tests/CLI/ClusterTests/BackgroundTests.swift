@@ -2,7 +2,7 @@ import Foundation
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 extension ClusterControlTests {
     @Test func aClusterFromAFileRunsInTheBackgroundUntilDown() throws {

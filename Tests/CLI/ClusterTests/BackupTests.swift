@@ -1,15 +1,15 @@
-import Chain
-import Execution
-import Files
 import Foundation
-import KeyValue
-import RocksStore
+import StarlingBlocks
+import StarlingExecution
+import StarlingFiles
+import StarlingKeyValue
+import StarlingRocksStore
+import StarlingStorage
 import StarlingTestIO
-import Storage
 import Testing
 
-@testable import CommandSupport
-@testable import NodeCommands
+@testable import StarlingCommandSupport
+@testable import StarlingNodeCommands
 
 @Suite("Backups")
 final class BackupTests {

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// A block's hash is its path from the genesis block `g`, with one letter per block.
 @Suite("The fork tree of a cluster")

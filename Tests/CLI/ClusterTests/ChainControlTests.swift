@@ -1,8 +1,8 @@
-import Chain
-import Consensus
-import EthCrypto
-import Faults
-import Primitives
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingFaults
+import StarlingPrimitives
 import Testing
 
 @testable import StarlingLab

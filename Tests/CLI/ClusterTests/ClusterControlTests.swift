@@ -1,11 +1,11 @@
 import Foundation
-import NodeRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
 import StarlingTestIO
 import Synchronization
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("A running cluster, and what another terminal does with it", .serialized, .timeLimit(.minutes(3)))
 struct ClusterControlTests {

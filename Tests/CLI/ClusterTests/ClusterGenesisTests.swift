@@ -1,21 +1,21 @@
 import ArgumentParser
-import Chain
-import EthCrypto
-import EthService
-import Execution
-import Faults
 import Foundation
-import Networks
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthRuntime
+import StarlingExecution
+import StarlingFaults
+import StarlingGenesis
 import StarlingLab
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
-@testable import Cluster
-@testable import ClusterCommands
-@testable import CommandSupport
-@testable import Commands
-@testable import NodeCommands
+@testable import StarlingCluster
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
+@testable import StarlingLabCommands
+@testable import StarlingNodeCommands
 
 @Suite("The genesis and the options of a cluster")
 struct ClusterGenesisTests {

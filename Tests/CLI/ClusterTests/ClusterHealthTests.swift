@@ -1,9 +1,9 @@
-import Faults
 import Foundation
+import StarlingFaults
 import StarlingLab
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("Stalls and node conditions of a cluster")
 struct ClusterHealthTests {

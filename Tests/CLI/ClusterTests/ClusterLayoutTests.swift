@@ -1,12 +1,12 @@
-import Files
 import Foundation
-import NodeRecord
-import Primitives
+import StarlingFiles
 import StarlingLab
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("A cluster's folder, and the options of its nodes")
 struct ClusterLayoutTests {

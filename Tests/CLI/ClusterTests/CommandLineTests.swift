@@ -1,15 +1,14 @@
 import ArgumentParser
 import Foundation
-import Links
+import StarlingFuzzer
+import StarlingVirtualNetwork
 import Testing
-import Trials
 
-@testable import ClusterCommands
-@testable import CommandSupport
-@testable import Commands
-@testable import LabCommands
-@testable import NodeCommands
-@testable import ToolCommands
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
+@testable import StarlingLabCommands
+@testable import StarlingNodeCommands
+@testable import StarlingToolCommands
 
 @Suite("Help and option values")
 struct CommandLineTests {

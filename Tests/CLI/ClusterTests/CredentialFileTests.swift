@@ -1,8 +1,8 @@
-import Files
 import Foundation
+import StarlingFiles
 import Testing
 
-@testable import NodeCommands
+@testable import StarlingNodeCommands
 
 @Suite("Credential files")
 struct CredentialFileTests {

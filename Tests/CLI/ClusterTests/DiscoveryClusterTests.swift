@@ -1,10 +1,10 @@
-import EthCrypto
-import EthService
 import Foundation
-import Primitives
+import StarlingEthCrypto
+import StarlingEthRuntime
+import StarlingPrimitives
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// Nodes that speak discv5 only, each of which knows a node that is up and one that isn't.
 @Suite("Clusters that find each other by discv5", .serialized, .timeLimit(.minutes(5)))

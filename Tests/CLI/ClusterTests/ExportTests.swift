@@ -1,19 +1,19 @@
 import ArgumentParser
-import Chain
-import Consensus
-import EthCrypto
 import Foundation
-import Links
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
 import StarlingJSONRPC
+import StarlingNodeRPC
+import StarlingPrimitives
 import StarlingTestIO
+import StarlingVirtualNetwork
 import Testing
 
-@testable import Cluster
-@testable import CommandSupport
-@testable import Commands
-@testable import NodeCommands
+@testable import StarlingCluster
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
+@testable import StarlingNodeCommands
 
 /// `./Tools/interop export` gives the files to the engines' checkers, and runs their command lines.
 @Suite("A cluster's network for other engines")

@@ -1,13 +1,13 @@
-import Chain
-import Execution
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import RocksStore
+import StarlingBlocks
+import StarlingExecution
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
+import StarlingStorage
 import StarlingTestIO
-import Storage
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 /// Commands and the files that people have.

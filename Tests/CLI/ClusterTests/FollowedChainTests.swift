@@ -1,10 +1,10 @@
-import EthService
 import Foundation
+import StarlingEthRuntime
 import StarlingTestIO
-import TestVectors
+import StarlingTestVectors
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 #if canImport(FoundationNetworking)
     import FoundationNetworking

@@ -1,7 +1,7 @@
 import Testing
 
-@testable import CommandSupport
-@testable import Commands
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
 
 @Suite("Config files of other clients")
 struct ForeignConfigTests {

@@ -1,9 +1,9 @@
-import EthService
 import Foundation
+import StarlingEthRuntime
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// `starling genesis new`: what it writes is what a node takes, and nonsense is refused.
 @Suite("A genesis of one's own", .timeLimit(.minutes(3)))

@@ -1,9 +1,9 @@
-import EthCrypto
 import Foundation
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
-@testable import CommandSupport
+@testable import StarlingCommandSupport
 
 @Suite("Keystores")
 struct KeystoreTests {

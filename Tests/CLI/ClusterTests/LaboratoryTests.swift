@@ -1,19 +1,19 @@
 import ArgumentParser
-import Chain
-import DevP2P
-import EthCrypto
-import EthService
-import Faults
 import Foundation
-import PeerBook
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthRuntime
+import StarlingFaults
+import StarlingPeerBook
 import Testing
 
-@testable import Cluster
-@testable import ClusterCommands
-@testable import CommandSupport
-@testable import NodeCommands
-@testable import Scenarios
+@testable import StarlingCluster
+@testable import StarlingCommandSupport
 @testable import StarlingLab
+@testable import StarlingLabCommands
+@testable import StarlingNodeCommands
+@testable import StarlingScenarios
 
 @Suite("The laboratory of a cluster; Tests/Interop/tests/laboratory.py has its commands on processes")
 struct LaboratoryTests {

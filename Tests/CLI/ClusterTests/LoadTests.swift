@@ -1,21 +1,21 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Consensus
-import EthCrypto
-import Execution
 import Foundation
-import Networks
-import NodeRPC
-import Primitives
-import Scenarios
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
 import StarlingLab
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingScenarios
 import Synchronization
 import Testing
 
-@testable import Cluster
-@testable import ClusterCommands
+@testable import StarlingCluster
+@testable import StarlingLabCommands
 
 @Suite("A load: who sends what, what is sent again, and what counts as included")
 struct LoadTests {

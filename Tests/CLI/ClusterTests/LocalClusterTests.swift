@@ -2,7 +2,7 @@ import Foundation
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("Clusters of real processes", .serialized)
 struct LocalClusterTests {

@@ -1,14 +1,14 @@
-import Chain
-import Files
 import Foundation
 import Logging
-import Networks
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingFiles
+import StarlingGenesis
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
-@testable import CommandSupport
-@testable import NodeCommands
+@testable import StarlingCommandSupport
+@testable import StarlingNodeCommands
 
 @Suite("The log of a node")
 struct LogTests {

@@ -1,10 +1,10 @@
-import Consensus
-import Faults
 import Foundation
+import StarlingEngines
+import StarlingFaults
 import StarlingLab
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 @testable import StarlingJSONRPC
 
 extension ClusterControlTests {

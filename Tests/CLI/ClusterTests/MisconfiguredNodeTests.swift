@@ -1,22 +1,21 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import Execution
-import Faults
-import Gossip
-import NodeCore
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingFaults
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import ClusterCommands
-@testable import LabCommands
-@testable import Scenarios
-@testable import Simulator
 @testable import StarlingLab
+@testable import StarlingLabCommands
+@testable import StarlingScenarios
+@testable import StarlingSimulator
 
 /// Each test runs whole nodes that are misconfigured behind the checker's back. `PenaltyCheckTests` has the penalties.
 @Suite("Real nodes break the checks of chaos")

@@ -2,7 +2,7 @@ import Foundation
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// What a user can get wrong, and what the program says then.
 @Suite("Mistakes get a sentence", .serialized, .timeLimit(.minutes(3)))

@@ -1,9 +1,9 @@
-import Faults
 import Foundation
+import StarlingFaults
 import StarlingLab
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("The dashboard's snapshot of a cluster")
 struct NetworkSnapshotTests {

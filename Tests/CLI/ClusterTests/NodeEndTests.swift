@@ -1,10 +1,10 @@
-import EthService
 import Foundation
+import StarlingEthRuntime
 import StarlingJSONRPC
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// How a process of a node ends, and what ends it.
 @Suite("A node's end", .serialized, .timeLimit(.minutes(10)))

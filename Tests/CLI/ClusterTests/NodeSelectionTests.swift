@@ -1,11 +1,11 @@
-import Faults
 import Foundation
+import StarlingFaults
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
-@testable import ClusterCommands
-@testable import NodeCommands
+@testable import StarlingCluster
+@testable import StarlingLabCommands
+@testable import StarlingNodeCommands
 
 extension ClusterControlTests {
     @Test func subcommandsTakeRangesOfNodes() async throws {

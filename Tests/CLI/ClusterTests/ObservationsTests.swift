@@ -1,8 +1,8 @@
-import NodeRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("How often a cluster asks its nodes")
 struct ObservationsTests {

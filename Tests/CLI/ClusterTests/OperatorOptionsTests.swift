@@ -1,18 +1,18 @@
 import ArgumentParser
-import Chain
-import EthNode
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import RocksStore
+import StarlingBlocks
+import StarlingEthNode
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
+import StarlingStorage
 import StarlingTestIO
-import Storage
 import Testing
 
-@testable import CommandSupport
-@testable import Commands
-@testable import NodeCommands
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
+@testable import StarlingNodeCommands
 
 @Suite("The options of a node on a public network")
 struct OperatorOptionsTests {

@@ -2,11 +2,11 @@ import ArgumentParser
 import Foundation
 import Testing
 
-@testable import Cluster
-@testable import ClusterCommands
-@testable import CommandSupport
-@testable import Commands
-@testable import NodeCommands
+@testable import StarlingCluster
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
+@testable import StarlingLabCommands
+@testable import StarlingNodeCommands
 
 @Suite("Option definitions")
 struct OptionTableTests {

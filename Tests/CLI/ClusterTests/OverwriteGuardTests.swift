@@ -1,20 +1,20 @@
-import Chain
-import Execution
-import Files
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import Scenarios
+import StarlingBlocks
+import StarlingExecution
+import StarlingFiles
+import StarlingGenesis
+import StarlingKeyValue
 import StarlingLab
+import StarlingPrimitives
+import StarlingScenarios
+import StarlingStorage
 import StarlingTestIO
-import Storage
 import Testing
 
-@testable import CommandSupport
-@testable import LabCommands
-@testable import NodeCommands
-@testable import ToolCommands
+@testable import StarlingCommandSupport
+@testable import StarlingLabCommands
+@testable import StarlingNodeCommands
+@testable import StarlingToolCommands
 
 @Suite("Commands keep the data that they don't replace")
 final class OverwriteGuardTests {

@@ -1,9 +1,9 @@
 import Foundation
 import StarlingTestIO
-import TestVectors
+import StarlingTestVectors
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// Programs with a consensus of their own, as a user would write and start them.
 @Suite("Examples with a consensus of their own", .serialized, .timeLimit(.minutes(20)))
@@ -143,7 +143,7 @@ struct OwnConsensusTests {
         // A checkout with a debug build. The real one has none if only this tier has run.
         let modules = folder.appendingPathComponent("starling/.build/quick/debug/Modules")
         try FileManager.default.createDirectory(at: modules, withIntermediateDirectories: true)
-        try Data().write(to: modules.appendingPathComponent("Commands.swiftmodule"))
+        try Data().write(to: modules.appendingPathComponent("StarlingCommands.swiftmodule"))
         try Data().write(to: folder.appendingPathComponent("starling/Package.swift"))
         try files.createDirectory(
             at: folder.appendingPathComponent("starling/Tools"), withIntermediateDirectories: true)

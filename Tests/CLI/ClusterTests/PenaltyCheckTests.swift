@@ -1,10 +1,10 @@
 import Foundation
-import Simulator
+import StarlingSimulator
 import Testing
 
-@testable import Cluster
-@testable import Scenarios
+@testable import StarlingCluster
 @testable import StarlingLab
+@testable import StarlingScenarios
 
 @Suite("chaos detects a node that is penalized")
 struct PenaltyCheckTests {

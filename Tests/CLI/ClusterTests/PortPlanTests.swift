@@ -1,9 +1,9 @@
-import EthService
 import Foundation
+import StarlingEthRuntime
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("The ports of a cluster")
 struct PortPlanTests {

@@ -1,11 +1,11 @@
 import ArgumentParser
 import Foundation
-import Scenarios
 import StarlingLab
-import TestVectors
+import StarlingScenarios
+import StarlingTestVectors
 import Testing
 
-@testable import Commands
+@testable import StarlingCommands
 
 /// Checks that the CLI accepts the commands in the manual. Tests/Docs also runs those of the README and the tutorials.
 @Suite("Commands in pages")

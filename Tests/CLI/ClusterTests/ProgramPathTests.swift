@@ -2,7 +2,7 @@ import Foundation
 import StarlingTestIO
 import Testing
 
-@testable import ClusterCommands
+@testable import StarlingLabCommands
 
 @Suite("The command that another terminal can repeat")
 struct ProgramPathTests {

@@ -2,7 +2,7 @@ import Foundation
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// `starling key` and `starling enr`, as their user sees them.
 @Suite("Keys and records on the command line", .timeLimit(.minutes(3)))

@@ -1,9 +1,9 @@
-import EthService
 import Foundation
+import StarlingEthRuntime
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 @testable import StarlingJSONRPC
 
 @Suite("Secrets in an RPC URL")

@@ -2,10 +2,10 @@ import ArgumentParser
 import Foundation
 import Testing
 
-@testable import Cluster
-@testable import CommandSupport
-@testable import Commands
-@testable import NodeCommands
+@testable import StarlingCluster
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
+@testable import StarlingNodeCommands
 
 @Suite("Restrictions of access stay in force")
 struct RestrictionTests {

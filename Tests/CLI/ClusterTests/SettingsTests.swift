@@ -1,16 +1,16 @@
 import ArgumentParser
 import Foundation
-import NodeRPC
 import StarlingHTTP
 import StarlingJSONRPC
+import StarlingNodeRPC
 import StarlingRuntime
 import StarlingTestIO
-import TestVectors
+import StarlingTestVectors
 import Testing
 
-@testable import CommandSupport
-@testable import Commands
-@testable import NodeCommands
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
+@testable import StarlingNodeCommands
 
 @Suite("Options in files and variables")
 struct SettingsTests {

@@ -1,12 +1,12 @@
-import EthService
 import Foundation
-import Networks
-import NodeRPC
+import StarlingEthRuntime
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingNodeRPC
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// The node as it is started by hand.
 @Suite("A single process of a node", .serialized, .timeLimit(.minutes(2)))

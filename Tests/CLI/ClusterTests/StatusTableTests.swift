@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("The live view at all sizes of terminals")
 struct StatusTableTests {

@@ -1,12 +1,11 @@
-import Consensus
-import Simulator
+import StarlingEngines
+import StarlingSimulator
 import Testing
 
-@testable import Cluster
-@testable import ClusterCommands
-@testable import LabCommands
-@testable import Scenarios
+@testable import StarlingCluster
 @testable import StarlingLab
+@testable import StarlingLabCommands
+@testable import StarlingScenarios
 
 @Suite("Steps and checks on both drivers", .serialized)
 struct StepTests {

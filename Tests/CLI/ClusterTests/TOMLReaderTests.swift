@@ -1,7 +1,7 @@
 import Testing
 
-@testable import CommandSupport
-@testable import Commands
+@testable import StarlingCommandSupport
+@testable import StarlingCommands
 
 @Suite("Files with options: the grammar")
 struct TOMLReaderTests {

@@ -1,7 +1,7 @@
-import Links
+import StarlingVirtualNetwork
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 @Suite("Who is connected with whom")
 struct TopologyTests {

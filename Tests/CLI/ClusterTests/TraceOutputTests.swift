@@ -1,9 +1,9 @@
 import Foundation
-import NodeRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
 import Testing
 
-@testable import ToolCommands
+@testable import StarlingToolCommands
 
 @Suite("The output of starling trace")
 struct TraceOutputTests {

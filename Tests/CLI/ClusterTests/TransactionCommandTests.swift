@@ -1,14 +1,14 @@
-import Chain
-import EthCrypto
 import Foundation
-import Networks
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingNodeRPC
+import StarlingPrimitives
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 extension ClusterControlTests {
     @Test func txPrintsTheStatusOfATransaction() async throws {

@@ -1,9 +1,9 @@
-import EthService
 import Foundation
+import StarlingEthRuntime
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
+@testable import StarlingCluster
 
 /// Nodes without a chain, each a process with a user who types.
 @Suite("Examples/Chat and Examples/KeyValue", .timeLimit(.minutes(2)))

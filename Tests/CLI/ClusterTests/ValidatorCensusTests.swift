@@ -1,8 +1,8 @@
-import Files
+import StarlingFiles
 import Testing
 
-@testable import Cluster
-@testable import ClusterCommands
+@testable import StarlingCluster
+@testable import StarlingLabCommands
 
 @Suite("Checks before a membership change")
 struct ValidatorCensusTests {

@@ -1,18 +1,18 @@
 import ArgumentParser
-import Chain
-import EthCrypto
 import Foundation
-import Networks
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingNodeRPC
+import StarlingPrimitives
 import StarlingTestIO
 import Testing
 
-@testable import Cluster
-@testable import CommandSupport
-@testable import NodeCommands
-@testable import ToolCommands
+@testable import StarlingCluster
+@testable import StarlingCommandSupport
+@testable import StarlingNodeCommands
+@testable import StarlingToolCommands
 
 extension ClusterControlTests {
     /// Runs `starling` to its end, and returns its exit status and its output lines.

@@ -1,7 +1,7 @@
-import Applications
-import Chain
-import Execution
-import Primitives
+import StarlingApplications
+import StarlingBlocks
+import StarlingExecution
+import StarlingPrimitives
 import Testing
 
 @Suite("The state, gas and fees of an application")

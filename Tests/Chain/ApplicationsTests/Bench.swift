@@ -1,8 +1,8 @@
-import Applications
-import Chain
-import EthCrypto
-import Execution
-import Primitives
+import StarlingApplications
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
 
 /// An application that does what a test says, whatever it is asked.
 struct Scripted: Application {

@@ -1,5 +1,5 @@
 import CFields
-import Curves
+import StarlingCurves
 import Testing
 
 @Suite(.serialized) struct FieldTests {

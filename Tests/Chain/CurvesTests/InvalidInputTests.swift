@@ -1,4 +1,4 @@
-import Curves
+import StarlingCurves
 import Testing
 
 /// What contracts can send: nothing of it may trap.

@@ -1,4 +1,4 @@
-import Curves
+import StarlingCurves
 import Testing
 
 /// Facts from go-ethereum's test data of the precompiled contracts, where each has the name given here.

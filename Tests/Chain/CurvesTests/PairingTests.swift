@@ -1,4 +1,4 @@
-import Curves
+import StarlingCurves
 import Testing
 
 @Suite struct PairingTests {

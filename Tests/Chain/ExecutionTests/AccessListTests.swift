@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Execution
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
 @Suite("Access lists of blocks (EIP-7928)")

@@ -1,7 +1,7 @@
-import Chain
-import Execution
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingExecution
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
 /// Rules that the go-ethereum of `KnownBlockTests` predates, or that its block doesn't reach. The expected values follow

@@ -1,10 +1,10 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
-@testable import Execution
+@testable import StarlingExecution
 
 struct CacheTests {
     @Test func allStatesOfAStoreShareTheAnalysisOfACode() throws {

@@ -1,8 +1,8 @@
-import Chain
-import EthCrypto
-import Execution
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
 /// Says of every transaction what a test wants.

@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-import Execution
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
 
 /// Accounts, blocks and transactions for tests. Chain id 7, all forks up to the one asked for at genesis.
 struct Devnet {

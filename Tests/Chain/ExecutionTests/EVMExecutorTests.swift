@@ -1,6 +1,6 @@
-import Chain
-import Execution
-import Primitives
+import StarlingBlocks
+import StarlingExecution
+import StarlingPrimitives
 import Testing
 
 @Suite("Transactions on the EVM")

@@ -1,13 +1,13 @@
-import Chain
-import Execution
 import Foundation
-import KeyValue
-import Primitives
-import RLP
-import Storage
-import TestVectors
+import StarlingBlocks
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTestVectors
+import StarlingTrie
 import Testing
-import Trie
 
 struct GenesisStateTests {
     @Test func sepolia() throws {

@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-import Execution
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
 import Testing
 
 /// What go-ethereum's `evm t8n` (02b73d4e) makes of the same block.

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The beginning of a private chain of go-ethereum (1.17.6-unstable), with Amsterdam from the genesis block on: transfers, a
 /// contract that is created and called, failed calls, and the system contracts.

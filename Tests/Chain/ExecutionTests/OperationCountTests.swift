@@ -1,13 +1,13 @@
-import Chain
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTrie
 import Synchronization
 import Testing
-import Trie
 
 /// What a block costs the database, compared with a store that has nothing but trie nodes by their hashes. That takes no time
 /// into account, and is the same on every machine.

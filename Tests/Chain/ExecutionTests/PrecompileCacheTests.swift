@@ -1,11 +1,11 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
-@testable import EVM
-@testable import Execution
+@testable import StarlingEVM
+@testable import StarlingExecution
 
 struct PrecompileCacheTests {
     private static let caller = Address(filledWith: 0xcc)

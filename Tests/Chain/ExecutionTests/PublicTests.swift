@@ -1,5 +1,5 @@
-import EthereumTests
 import Foundation
+import StarlingEthereumTests
 import StarlingTestIO
 import Testing
 

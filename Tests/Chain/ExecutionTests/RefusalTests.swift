@@ -1,11 +1,11 @@
-import Chain
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTrie
 import Testing
-import Trie
 
 /// Each reason not to execute a transaction, and that nothing changes then.
 struct RefusalTests {

@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// States one after the other, each as that of a block that has nothing else.
 struct StateChain {

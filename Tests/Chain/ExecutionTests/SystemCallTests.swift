@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-import Execution
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
 import Synchronization
 import Testing
 

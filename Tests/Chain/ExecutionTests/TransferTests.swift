@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Execution
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 /// Transfers whose results were worked out by hand.

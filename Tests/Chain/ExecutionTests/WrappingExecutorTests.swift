@@ -1,8 +1,8 @@
-import Chain
-import Execution
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 import Synchronization
 import Testing
 

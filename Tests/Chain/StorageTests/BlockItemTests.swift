@@ -1,8 +1,8 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
 @Suite("Stored senders, and single transactions and receipts")

@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Testing
 
 struct ChainStoreTests {

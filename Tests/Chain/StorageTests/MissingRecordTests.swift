@@ -1,10 +1,10 @@
-import Chain
-import KeyValue
-import Primitives
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
 import Synchronization
 import Testing
 
-@testable import Storage
+@testable import StarlingStorage
 
 /// A store that counts failures, and writes a batch just before one of its lookups.
 private final class RacingStore: KeyValueStore {

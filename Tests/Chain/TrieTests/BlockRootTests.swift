@@ -1,9 +1,9 @@
-import Chain
-import Primitives
-import RLP
-import TestVectors
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
+import StarlingTrie
 import Testing
-import Trie
 
 /// The roots in headers of mainnet and Sepolia blocks, from the lists in their bodies.
 @Suite(.enabled(if: TestVectors.isPresent, "no vectors"))

@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Primitives
-import TestVectors
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingTestVectors
+import StarlingTrie
 import Testing
-import Trie
 
 /// Replies of the `snap` protocol that were captured from peers.
 @Suite struct CapturedRangeTests {

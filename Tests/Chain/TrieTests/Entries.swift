@@ -1,7 +1,7 @@
-import EthCrypto
-import Primitives
-import SansIO
-import Trie
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingTrie
 
 /// Entries made for tests: repeatable, and the same for every kind of trie.
 struct Entry: Comparable {

@@ -1,7 +1,7 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTrie
 import Testing
-import Trie
 
 struct HexPrefixTests {
     static let known: [(nibbles: [UInt8], isLeaf: Bool, hex: String)] = [

@@ -1,11 +1,11 @@
-import Chain
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import Trie
+@testable import StarlingTrie
 
 /// The trie against a dictionary and against itself built anew.
 struct MerkleTrieTests {

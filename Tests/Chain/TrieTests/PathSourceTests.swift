@@ -1,10 +1,10 @@
 import Dispatch
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingTrie
 import Synchronization
 import Testing
-import Trie
 
 /// Tries whose source keeps nodes by their paths, and finds leaves with the entries.
 struct PathSourceTests {

@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import Primitives
-import RLP
-import TestVectors
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
+import StarlingTrie
 import Testing
-import Trie
 
 struct ProofTests {
     @Test(arguments: [1, 2, 17, 500]) func eachKeyIsProved(count: Int) throws {

@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingTrie
 import Testing
-import Trie
 
 /// Range proofs as a peer might send them: true ones of every shape, and all ways to lie.
 struct RangeProofTests {

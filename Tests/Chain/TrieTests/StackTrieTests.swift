@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTrie
 import Testing
-import Trie
 
 struct StackTrieTests {
     @Test(arguments: [1, 2, 3, 16, 17, 100, 1000, 5000]) func agreesWithTheMerkleTrie(count: Int) throws {

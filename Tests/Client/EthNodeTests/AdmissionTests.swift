@@ -1,17 +1,17 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import EthNode
-@testable import NodeCore
+@testable import StarlingEthNode
+@testable import StarlingNodeCore
 
 /// Whose transactions are checked next, and what happens to those of a flood.
 @Suite("Admission of transactions")

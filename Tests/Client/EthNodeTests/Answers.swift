@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthNode
-import Gossip
-import NodeCore
-import Primitives
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthNode
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
 import Synchronization
 
 /// What became of what users handed in, by a number that the test gives.

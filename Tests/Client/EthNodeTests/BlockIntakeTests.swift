@@ -1,18 +1,18 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import NodeCore
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
 /// What a node does with blocks that are pushed to it by `eth`: who is believed, what it costs, what is kept.

@@ -1,17 +1,17 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
 /// Blocks in blocks/1 between whole nodes: who passes on what, and whose fault a bad block is.

@@ -1,18 +1,18 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Execution
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
+import StarlingTopics
 import Testing
-import Topics
 
 private struct Chat: Capability {
     typealias Message = NoMessages

@@ -1,5 +1,5 @@
-import DevP2P
-import NodeCore
+import StarlingDevP2P
+import StarlingNodeCore
 import Testing
 
 struct CapabilityNamesTests {

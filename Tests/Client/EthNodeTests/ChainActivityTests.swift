@@ -1,14 +1,14 @@
-import Chain
-import EthCrypto
-import EthWire
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("What a node counts of its chain")
 struct ChainActivityTests {

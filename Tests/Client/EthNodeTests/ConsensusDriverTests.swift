@@ -1,14 +1,14 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Synchronization
 import Testing
 

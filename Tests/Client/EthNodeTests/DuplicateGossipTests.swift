@@ -1,14 +1,14 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import NodeCore
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("A connection drops gossip that crosses its own") struct DuplicateGossipTests {
     private static func transaction(_ nonce: UInt64, isLegacy: Bool) throws -> Transaction {

@@ -1,19 +1,19 @@
-import Chain
-import EthCrypto
-import EthWire
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 import StarlingTestKernel
-import Storage
-import Sync
 import Testing
 
-@testable import DevP2P
-@testable import EthNode
-@testable import NodeCore
+@testable import StarlingDevP2P
+@testable import StarlingEthNode
+@testable import StarlingNodeCore
 
 @Suite("Serving of eth requests")
 struct EthServingTests {

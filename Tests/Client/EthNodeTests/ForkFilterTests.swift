@@ -1,20 +1,20 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import Execution
-import KeyValue
-import NodeRecord
-import PeerBook
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
-@testable import EthNode
-@testable import NodeCore
+@testable import StarlingEthNode
+@testable import StarlingNodeCore
 
 @Suite struct ForkFilterTests {
     /// A chain with one fork at block 10.

@@ -1,13 +1,13 @@
-import Chain
-import EthCrypto
-import NodeRecord
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 /// A node whose configuration lacks the newest fork of its chain.
 @Suite struct ForkWatchTests {

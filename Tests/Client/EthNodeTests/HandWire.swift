@@ -1,13 +1,13 @@
-import Chain
-import EthCrypto
-import Gossip
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// A few nodes whose connections and clock a test holds in its hands. Jobs run at once.
 struct HandWire: KernelLoop {

@@ -1,17 +1,17 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthWire
-import NodeCore
-import Primitives
-import SansIO
 import StarlingAdmission
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("Health checks and false alarms")
 struct HealthCheckTests {

@@ -1,12 +1,12 @@
-import DevP2P
-import EthCrypto
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
+import StarlingTopics
 import Testing
-import Topics
 
 /// Emits the messages of a topic, and rejects those that begin with a zero byte.
 private struct Snapshots: Capability {

@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("A node that runs through a fork needs no restart")
 struct LiveForkTests {

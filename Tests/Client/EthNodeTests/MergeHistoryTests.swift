@@ -1,8 +1,8 @@
-import Networks
-import Primitives
+import StarlingGenesis
+import StarlingPrimitives
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 struct MergeHistoryTests {
     @Test("history before the merge is skipped on the public networks that have any")

@@ -1,18 +1,18 @@
-import Chain
-import DevP2P
-import EthCrypto
-import KeyValue
-import NodeCore
-import NodeLists
-import NodeRecord
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeLists
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("A node that has missed a fork")
 struct MissedForkTests {

@@ -1,17 +1,17 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import Execution
-import Gossip
-import KeyValue
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 import StarlingTestKernel
-import Storage
-import Sync
 import Testing
 
 @Suite("One node, driven by hand")

@@ -1,17 +1,17 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import KeyValue
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 
-@testable import EthNode
-@testable import NodeCore
+@testable import StarlingEthNode
+@testable import StarlingNodeCore
 
 /// What a node knows of its peers lies in its database.
 @Suite("Peers over a restart of a node")

@@ -1,17 +1,17 @@
-import DevP2P
-import EthCrypto
-import EthWire
-import Gossip
-import KeyValue
-import PeerBook
-import Primitives
-import RLP
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTopics
 import Testing
-import Topics
 
-@testable import EthNode
-@testable import NodeCore
+@testable import StarlingEthNode
+@testable import StarlingNodeCore
 
 /// A connection between Hello and Status.
 @Suite("Sessions without a Status")

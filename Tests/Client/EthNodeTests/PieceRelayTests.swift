@@ -1,20 +1,20 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import NodeCore
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
+import StarlingTopics
 import Testing
-import Topics
 
 @Suite("Large blocks over st.piece/1, between whole nodes")
 struct PieceRelayTests {

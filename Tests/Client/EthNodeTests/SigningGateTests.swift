@@ -1,19 +1,19 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import Execution
-import KeyValue
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
-import Simulator
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingSimulator
+import StarlingStorage
 import Synchronization
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("A restored validator waits before it signs")
 struct SigningGateTests {

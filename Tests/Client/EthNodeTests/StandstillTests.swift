@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import EthNode
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite("Standing still is told of")

@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import KeyValue
-import NodeCore
-import PeerBook
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 @Suite("A peer on another chain")

@@ -1,10 +1,10 @@
-import Chain
-import EthWire
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("The Status of each version of eth")
 struct StatusVersionTests {

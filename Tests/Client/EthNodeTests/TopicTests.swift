@@ -1,18 +1,18 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Gossip
-import KeyValue
-import NodeCore
-import PeerBook
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import StarlingTestKernel
+import StarlingTopics
 import Testing
-import Topics
 
 /// A capability that spreads notes by a topic. The first byte of a note says what its validation comes to.
 private struct Notes: Capability {

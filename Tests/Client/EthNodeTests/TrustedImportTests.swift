@@ -1,10 +1,10 @@
-import Chain
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite struct TrustedImportTests {
     @Test(arguments: [false, true]) func aHeadThatArrivesDuringAnImportStaysPending(arrives: Bool) throws {

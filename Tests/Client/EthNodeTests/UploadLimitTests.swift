@@ -1,19 +1,19 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthNode
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// A node with an upload limit between a peer that never has enough and one that waits for new blocks.
 @Suite("Upload limit in virtual time")

@@ -1,16 +1,16 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import Execution
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 /// Besu's validators needn't be connected with each other: each passes on what it hears.
 @Suite("A validator passes messages on")

@@ -1,8 +1,8 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
 /// Bytes that go-ethereum's tests and the protocol digest give, both ways.

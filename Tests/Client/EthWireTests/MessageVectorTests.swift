@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
-import TestVectors
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
 import Testing
 
 /// Messages of go-ethereum's, besu's and reth's tests.

@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import EthWire
-import Primitives
-import RLP
-import TestVectors
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
 import Testing
 
 /// Blob transactions in each version.

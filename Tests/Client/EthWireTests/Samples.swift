@@ -1,8 +1,8 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
 
 /// Values that the tests of this room share.
 enum Samples {

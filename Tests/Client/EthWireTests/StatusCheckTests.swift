@@ -1,7 +1,7 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
 import Testing
 
 @Suite struct StatusCheckTests {

@@ -1,6 +1,6 @@
-import EthCrypto
 import Foundation
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
 /// What is on users' disks, and what other nodes and programs read, changes only on purpose: the file Tests/Support/Formats/Encodings.txt has a hash of the

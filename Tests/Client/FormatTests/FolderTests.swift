@@ -1,21 +1,21 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import Execution
 import Foundation
-import KeyValue
-import NodeCore
-import Primitives
-import RLP
-import RocksStore
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRocksStore
+import StarlingStorage
 import Testing
 
-@testable import CommandSupport
-@testable import NodeCommands
-@testable import QBFT
+@testable import StarlingCommandSupport
+@testable import StarlingNodeCommands
+@testable import StarlingQBFT
 
 /// Data folders of earlier releases: Tests/Support/Formats/README.md.
 @Suite("What an earlier release has stored opens whole")

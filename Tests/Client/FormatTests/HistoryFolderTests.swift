@@ -1,18 +1,16 @@
-import BlockFiles
-import Chain
-import EthCrypto
 import Foundation
-import KeyValue
-import Primitives
 import StarlingArchives
 import StarlingBencode
+import StarlingBlocks
 import StarlingDHT
-import StarlingSnapshots
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 import StarlingTorrent
-import Storage
 import Testing
 
-@testable import CommandSupport
+@testable import StarlingCommandSupport
 @testable import StarlingHistory
 
 /// The data directories in Tests/Support/Formats/2-history.

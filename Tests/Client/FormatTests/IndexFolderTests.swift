@@ -1,16 +1,16 @@
-import Chain
-import EthCrypto
-import EthNode
 import Foundation
-import KeyValue
-import NodeCore
-import Primitives
-import RocksStore
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRocksStore
+import StarlingStorage
 import StarlingTestIO
-import Storage
 import Testing
 
-@testable import NodeCommands
+@testable import StarlingNodeCommands
 
 @Suite("The data directories of earlier releases")
 struct IndexFolderTests {

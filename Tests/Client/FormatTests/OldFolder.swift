@@ -1,8 +1,8 @@
-import Chain
 import Foundation
-import Networks
+import StarlingBlocks
+import StarlingGenesis
 import StarlingTestIO
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 /// A copy of a data folder that an earlier release has written, with what that release said of it.

@@ -1,17 +1,17 @@
-import Chain
-import EthCrypto
-import Execution
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import RocksStore
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingGenesis
 import StarlingHistory
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
+import StarlingStorage
 import StarlingTestIO
-import Storage
 import Testing
 
-@testable import NodeCommands
+@testable import StarlingNodeCommands
 
 /// An open copy of a data directory in Tests/Support/Formats/2-history.
 struct OldHistory {

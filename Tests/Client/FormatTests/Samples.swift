@@ -1,11 +1,11 @@
-import Chain
-import EthCrypto
-import Gossip
-import KeyValue
-import NodeRecord
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 
 /// Values that never change, so that only a change of an encoding changes a hash.
 enum Samples {

@@ -1,20 +1,20 @@
-import Chain
-import Consensus
-import Discovery
-import EthCrypto
-import EthWire
-import Execution
-import Gossip
-import NodeRecord
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingDiscovery
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
-@testable import DevP2P
-@testable import QBFT
-@testable import Sidecar
+@testable import StarlingCapabilityPlugins
+@testable import StarlingDevP2P
 @testable import StarlingPlugins
-@testable import Topics
+@testable import StarlingQBFT
+@testable import StarlingTopics
 
 /// The messages between nodes, and those between a node and programs beside it.
 enum SentSamples {

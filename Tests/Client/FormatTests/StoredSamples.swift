@@ -1,17 +1,17 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import KeyValue
-import NodeRecord
-import Primitives
-import RLP
-import SansIO
-import Trie
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTrie
 
-@testable import PeerBook
-@testable import QBFT
-@testable import Storage
+@testable import StarlingPeerBook
+@testable import StarlingQBFT
+@testable import StarlingStorage
 
 /// The records of a node's folder.
 enum StoredSamples {

@@ -1,6 +1,6 @@
 import Foundation
-import FuzzTargets
-import TestVectors
+import StarlingFuzzTargets
+import StarlingTestVectors
 import Testing
 
 /// Runs what Tools/Fuzz keeps: the seeds, and every input that ever broke something.

@@ -1,5 +1,5 @@
-import FuzzTargets
-import SansIO
+import StarlingFuzzTargets
+import StarlingSansIO
 import Testing
 
 /// A short, seeded run without coverage guidance, so that the ordinary tests try more than the seeds.

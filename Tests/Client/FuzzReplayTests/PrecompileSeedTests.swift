@@ -1,7 +1,7 @@
-import Chain
-import EVM
 import Foundation
-import FuzzTargets
+import StarlingBlocks
+import StarlingEVM
+import StarlingFuzzTargets
 import Testing
 
 @Suite("Seeds of the precompile fuzz target")

@@ -1,10 +1,10 @@
-import Chain
 import Foundation
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite("Staggered announcements don't slow a network down") struct AnnouncementDelayTests {
     private static let isLong: Bool = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil

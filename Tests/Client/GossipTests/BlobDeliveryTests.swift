@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Gossip
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite("A blob transaction arrives if honest peers have enough of it") struct BlobDeliveryTests {

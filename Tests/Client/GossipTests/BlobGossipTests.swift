@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Gossip
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// Transactions with blobs, which peers of eth/72 send in parts.

@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite("Offers that can't be taken now are fetched later") struct DeferredFetchTests {
     let wallet = Wallet(1)

@@ -1,9 +1,9 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite struct FilterTests {
     /// The authors' vectors: the key is the bytes 0 … 15, the input the bytes 0 … n-1.

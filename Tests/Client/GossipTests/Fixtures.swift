@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 extension Instant {
     static let start = Instant(unixSeconds: 1_700_000_000)

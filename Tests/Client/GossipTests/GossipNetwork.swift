@@ -1,11 +1,11 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 /// A discrete-event simulation of nodes that each run `TransactionGossip` and a pool, on links of 10 to 100 ms by default.
 final class GossipNetwork {

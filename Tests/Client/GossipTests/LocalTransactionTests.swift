@@ -1,9 +1,9 @@
-import Chain
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 /// A pool with its local transactions, driven as a node does it.
 private struct LocalPool {

@@ -1,9 +1,9 @@
-import EthWire
-import Primitives
-import SansIO
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite struct PeerKnowledgeTests {
     /// Up to 100 peers come and go, so the rows widen twice and columns are reused.

@@ -1,7 +1,7 @@
-import Chain
-import Gossip
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// How the pool follows the chain, and what it offers for a block.

@@ -1,7 +1,7 @@
-import Chain
-import Gossip
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// What happens when the pool is full.

@@ -1,9 +1,9 @@
-import Chain
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 /// What the pool takes, and what it says where it doesn't.
 @Suite struct PoolRuleTests {

@@ -1,4 +1,4 @@
-import Gossip
+import StarlingGossip
 import Testing
 
 @Suite("Limits of the pool by go-ethereum's names")

@@ -1,7 +1,7 @@
-import Chain
-import Gossip
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// Who fills the pool with what is never paid for, or takes more than a share of it.

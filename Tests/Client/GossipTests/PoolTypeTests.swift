@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Gossip
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// The rules for blobs (EIP-4844), for accounts with delegated code (EIP-7702), and for accounts that nobody knows.

@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite("Transactions spread almost as fast as the links allow") struct PropagationTests {
     /// 24 nodes with six peers on average, links of 10 to 60 ms, and ten transactions a second.

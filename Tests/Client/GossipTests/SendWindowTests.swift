@@ -1,8 +1,8 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite("Flow control towards go-ethereum") struct SendWindowTests {
     private let geth = makePeer(1, client: "Geth/v1.17.6-stable/linux-amd64/go1.24.13")

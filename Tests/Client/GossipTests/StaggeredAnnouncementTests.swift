@@ -1,11 +1,11 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 struct StaggeredAnnouncementTests {
     private let wallet = Wallet(1)

@@ -1,10 +1,10 @@
-import Chain
-import DevP2P
-import EthWire
-import Gossip
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingGossip
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
 /// Gossips of many nodes, connected in memory with a delay of 20 ms: everybody gets every transaction.

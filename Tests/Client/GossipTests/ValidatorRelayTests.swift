@@ -1,13 +1,13 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTopics
 import Testing
-import Topics
 
-@testable import Gossip
+@testable import StarlingGossip
 
 private let topic = Topic("votes")
 

@@ -1,10 +1,10 @@
-import EthCrypto
-import KeyValue
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("A start while another process has locked a record")
 struct LockTests {

@@ -1,13 +1,13 @@
-import Chain
-import EthCrypto
-import EthService
 import Foundation
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthRuntime
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 /// A node's blocks from block 1 on, and its copy of the record.
 struct Database: Hashable {

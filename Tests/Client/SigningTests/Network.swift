@@ -1,8 +1,8 @@
-import EthService
-import Files
 import Foundation
+import StarlingEthRuntime
+import StarlingFiles
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 /// Validators and a follower. With instant finality, any quorum that may sign finalizes a block on its head. Otherwise, as in
 /// Clique, any signer that hasn't signed recently extends its head, and the longest chain wins.

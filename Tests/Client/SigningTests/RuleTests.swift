@@ -1,8 +1,8 @@
-import EthService
 import Foundation
+import StarlingEthRuntime
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("The signing rule for one validator")
 struct RuleTests {

@@ -1,14 +1,14 @@
-import Chain
-import Consensus
-import DevP2P
-import EthWire
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("Concurrent downloaders")
 struct DownloadsTests {

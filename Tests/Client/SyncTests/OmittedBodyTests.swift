@@ -1,12 +1,12 @@
-import Chain
-import EthWire
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite struct OmittedBodyTests {
     @Test(arguments: [nil, [0xc0], [0x80]] as [[UInt8]?])

@@ -1,15 +1,15 @@
-import Chain
-import EthCrypto
-import EthWire
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTrie
 import Testing
-import Trie
 
-@testable import DevP2P
-@testable import Sync
+@testable import StarlingDevP2P
+@testable import StarlingSync
 
 @Suite("A sample of a peer")
 struct PeerSampleTests {

@@ -1,7 +1,7 @@
-import SansIO
+import StarlingSansIO
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("Progress and remaining time")
 struct ProgressMeterTests {

@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTrie
 import Testing
-import Trie
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("Receipts and access lists of blocks that weren't executed")
 struct RecordDownloaderTests {

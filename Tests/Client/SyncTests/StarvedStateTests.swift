@@ -1,8 +1,8 @@
-import SansIO
-import Storage
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("A state download that no peer serves")
 struct StarvedStateTests {

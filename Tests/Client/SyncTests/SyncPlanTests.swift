@@ -1,8 +1,8 @@
-import SansIO
-import Storage
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("The sync planner")
 struct SyncPlanTests {

@@ -1,11 +1,11 @@
-import Chain
-import Execution
-import Networks
-import Primitives
-import RLP
-import TestVectors
+import StarlingBlocks
+import StarlingExecution
+import StarlingGenesis
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
+import StarlingTrie
 import Testing
-import Trie
 
 /// Test chains of go-ethereum, hive, besu and the execution APIs: each genesis file leads to the first block's parent.
 @Suite(.enabled(if: TestVectors.isPresent, "no vectors"))

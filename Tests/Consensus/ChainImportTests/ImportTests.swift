@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Networks
-import Primitives
-import RLP
-import SansIO
-import Storage
-import TestVectors
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 /// Chains of other clients, with contracts and all forks, from their first block on.

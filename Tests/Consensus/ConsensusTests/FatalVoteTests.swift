@@ -1,8 +1,8 @@
-import Chain
-import Consensus
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite("Votes that no chain survives")

@@ -1,7 +1,7 @@
-import Chain
-import Consensus
-import EthCrypto
-import Primitives
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
 /// What consensus with the validators of the genesis have in common.

@@ -1,12 +1,12 @@
-import Chain
-import Execution
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Consensus
+@testable import StarlingEngines
 
 /// The rules of proof of work; `ScenarioTests/ForkChoiceTests` has nodes that mine.
 @Suite("Proof of work")

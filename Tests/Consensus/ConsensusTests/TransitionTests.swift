@@ -1,15 +1,15 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("Transitions of Clique and QBFT")
 struct TransitionTests {

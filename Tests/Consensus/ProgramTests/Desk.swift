@@ -1,17 +1,17 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import Execution
 import Foundation
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Synchronization
 import Testing
 
-@testable import Consensus
+@testable import StarlingEngines
 
 /// Four validators.
 enum Committee {

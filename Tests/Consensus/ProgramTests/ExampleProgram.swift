@@ -1,6 +1,6 @@
 import Foundation
 import StarlingTestIO
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 /// A consensus program in a process of its own, which ends with this value.

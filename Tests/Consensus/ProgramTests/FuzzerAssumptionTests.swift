@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthService
-import Simulator
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthRuntime
 import StarlingPlugins
+import StarlingSimulator
 import Testing
 
 // The guarantees of the fuzzer's network model (docs/specs/fuzzer.md), on whole nodes that are connected in a line.

@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import EthCrypto
 import Foundation
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingTrie
 import Testing
-import Trie
 
-@testable import Consensus
+@testable import StarlingEngines
 
 @Suite("Messages between consensus programs")
 struct MessageTests {

@@ -1,13 +1,13 @@
-import Chain
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Synchronization
 import Testing
 
-@testable import Consensus
+@testable import StarlingEngines
 
 @Suite("The rules and the fork choice of consensus programs")
 struct ProgramRulesTests {

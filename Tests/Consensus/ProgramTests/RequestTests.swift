@@ -1,10 +1,10 @@
-import Chain
-import Consensus
-import DevP2P
 import Foundation
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 @Suite("The events and requests of a consensus program")

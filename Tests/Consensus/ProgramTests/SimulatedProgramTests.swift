@@ -1,17 +1,17 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthNode
-import EthService
-import Execution
 import Foundation
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
-import Simulator
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthRuntime
+import StarlingExecution
+import StarlingNodeCore
+import StarlingNodeRecord
 import StarlingPlugins
-import Storage
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingSimulator
+import StarlingStorage
 import Testing
 
 /// The programs of Examples, in lockstep with whole nodes in the simulator.

@@ -1,14 +1,14 @@
-import Chain
-import Consensus
-import EthNode
-import EthService
-import Execution
-import KeyValue
-import NodeCore
-import Primitives
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthNode
+import StarlingEthRuntime
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
 import StarlingPlugins
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
+import StarlingStorage
 import Testing
 
 @Suite("A consensus program and a node with sockets", .timeLimit(.minutes(5)))

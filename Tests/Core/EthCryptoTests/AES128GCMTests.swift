@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
 /// Known answers of the GCM specification (McGrew and Viega, appendix B, test cases 2 and 4), and of RFC 5869.

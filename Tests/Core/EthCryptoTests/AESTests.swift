@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
 /// The examples of NIST SP 800-38A, appendix F.

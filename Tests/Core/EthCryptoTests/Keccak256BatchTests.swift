@@ -1,6 +1,6 @@
 import CKeccak
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
 @Suite struct Keccak256BatchTests {

@@ -1,7 +1,7 @@
 import CKeccak
-import EthCrypto
-import Primitives
-import TestVectors
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 @Suite struct Keccak256Tests {

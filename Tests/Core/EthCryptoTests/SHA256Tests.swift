@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
 @Suite struct SHA256Tests {

@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import TestVectors
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 @Suite struct SignatureTests {

@@ -1,7 +1,7 @@
-import Files
 import Foundation
 import StarlingAssets
-import TestVectors
+import StarlingFiles
+import StarlingTestVectors
 import Testing
 
 @Suite("The files that the program carries")
@@ -11,8 +11,8 @@ struct EmbeddedFileTests {
     /// Web files and word lists are named relative to their module, and all others relative to the repository.
     private static func location(of path: String) -> String {
         let parents = [
-            "Page/": "Sources/RPC/StarlingMonitoring/Dashboard/", "Browser/": "Sources/RPC/StarlingBrowserPeers/",
-            "WordLists/": "Sources/Client/CEmbedded/",
+            "Page/": "Sources/RPC/Monitoring/Dashboard/", "Browser/": "Sources/Extensions/BrowserPeers/",
+            "WordLists/": "Sources/Core/CEmbedded/",
         ]
         return root.path + "/" + (parents.first { path.hasPrefix($0.key) }?.value ?? "") + path
     }

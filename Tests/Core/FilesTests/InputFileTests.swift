@@ -2,7 +2,7 @@ import Foundation
 import StarlingTestIO
 import Testing
 
-@testable import Files
+@testable import StarlingFiles
 
 @Suite("Files that users bring")
 struct InputFileTests {

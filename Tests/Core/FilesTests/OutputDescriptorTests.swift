@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Files
+@testable import StarlingFiles
 
 @Suite("Output that may fail")
 struct OutputDescriptorTests {

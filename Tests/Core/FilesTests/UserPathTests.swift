@@ -1,5 +1,5 @@
-import Files
 import Foundation
+import StarlingFiles
 import StarlingTestIO
 import Testing
 

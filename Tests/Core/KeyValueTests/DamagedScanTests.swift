@@ -1,7 +1,7 @@
 import Foundation
-import KeyValue
-import RocksStore
-import SansIO
+import StarlingKeyValue
+import StarlingRocksStore
+import StarlingSansIO
 import StarlingTestIO
 import Testing
 

@@ -1,5 +1,5 @@
-import KeyValue
-import Primitives
+import StarlingKeyValue
+import StarlingPrimitives
 import Testing
 
 struct HashCacheTests {

@@ -1,5 +1,5 @@
-import KeyValue
-import SansIO
+import StarlingKeyValue
+import StarlingSansIO
 import Testing
 
 /// What every store does.

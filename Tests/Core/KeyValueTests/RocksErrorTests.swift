@@ -1,9 +1,9 @@
 import Foundation
-import KeyValue
+import StarlingKeyValue
 import StarlingTestIO
 import Testing
 
-@testable import RocksStore
+@testable import StarlingRocksStore
 
 /// A disk that takes no more.
 @Suite("Writes that fail")

@@ -1,9 +1,9 @@
 import Foundation
-import KeyValue
+import StarlingKeyValue
 import StarlingTestIO
 import Testing
 
-@testable import RocksStore
+@testable import StarlingRocksStore
 
 /// A file system of its own, which is soon full.
 final class SmallFileSystem: Sendable {

@@ -1,9 +1,9 @@
 import Foundation
-import KeyValue
+import StarlingKeyValue
 import StarlingTestIO
 import Testing
 
-@testable import RocksStore
+@testable import StarlingRocksStore
 
 @Suite("A database that is changed as a whole, or only read")
 struct RocksReplacingTests {

@@ -1,7 +1,7 @@
 import CRocksDB
 import Foundation
-import KeyValue
-import RocksStore
+import StarlingKeyValue
+import StarlingRocksStore
 import StarlingTestIO
 import Testing
 

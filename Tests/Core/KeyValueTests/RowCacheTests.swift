@@ -1,11 +1,11 @@
 import Dispatch
-import KeyValue
-import SansIO
+import StarlingKeyValue
+import StarlingSansIO
 import StarlingTestIO
 import Synchronization
 import Testing
 
-@testable import RocksStore
+@testable import StarlingRocksStore
 
 struct RowCacheTests {
     private let cache = RowCache(bytes: 1 << 20, columns: Column.all)

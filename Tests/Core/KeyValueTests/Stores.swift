@@ -1,6 +1,6 @@
 import Foundation
-import KeyValue
-import RocksStore
+import StarlingKeyValue
+import StarlingRocksStore
 import StarlingTestIO
 import Testing
 

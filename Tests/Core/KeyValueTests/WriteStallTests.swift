@@ -1,10 +1,10 @@
 import CRocksDB
-import KeyValue
+import StarlingKeyValue
 import StarlingTestIO
 import Synchronization
 import Testing
 
-@testable import RocksStore
+@testable import StarlingRocksStore
 
 struct WriteStallTests {
     @Test func stallsAreReportedFromOneSecondOnAndOnceAMinute() {

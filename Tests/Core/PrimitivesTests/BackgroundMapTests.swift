@@ -1,5 +1,5 @@
 import Dispatch
-import Primitives
+import StarlingPrimitives
 import Synchronization
 import Testing
 

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 import Testing
 
 @Suite struct BigEndianTests {

@@ -1,7 +1,7 @@
 import HeapModule
 import Testing
 
-@testable import SansIO
+@testable import StarlingSansIO
 
 @Suite struct KeyedHeapTests {
     /// With few ranks, keys tie, and return to ranks whose replaced entries are still in the heap.

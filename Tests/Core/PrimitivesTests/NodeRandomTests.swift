@@ -1,7 +1,7 @@
-import Primitives
+import StarlingPrimitives
 import Testing
 
-@testable import SansIO
+@testable import StarlingSansIO
 
 @Suite struct NodeRandomTests {
     private func keyStream(key: [UInt8], counter: UInt32, nonce: [UInt8]) -> String {

@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
 @Suite struct RLPKnownAnswerTests {

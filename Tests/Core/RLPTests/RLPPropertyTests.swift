@@ -1,5 +1,5 @@
-import RLP
-import SansIO
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
 @Suite struct RLPPropertyTests {

@@ -1,4 +1,4 @@
-import RLP
+import StarlingRLP
 import Testing
 
 /// An RLP item of any shape, for tests that make or copy whole structures.

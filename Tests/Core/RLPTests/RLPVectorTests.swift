@@ -1,6 +1,6 @@
-import Primitives
-import RLP
-import TestVectors
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
 import Testing
 
 /// github ethereum/tests, RLPTests, and nim-eth's invalid cases.

@@ -1,6 +1,6 @@
-import Files
 import Foundation
-import Primitives
+import StarlingFiles
+import StarlingPrimitives
 import StarlingTestIO
 import Testing
 

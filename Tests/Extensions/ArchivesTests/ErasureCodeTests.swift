@@ -1,8 +1,8 @@
 import CISAL
-import EthCrypto
 import Foundation
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestIO
 import Testing
 

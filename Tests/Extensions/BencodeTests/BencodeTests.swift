@@ -1,6 +1,6 @@
-import Primitives
-import SansIO
 import StarlingBencode
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite("Bencoding")

@@ -1,6 +1,6 @@
 import Foundation
-import Simulator
 import StarlingBencode
+import StarlingSimulator
 import Testing
 
 @testable import StarlingDHT

@@ -1,10 +1,9 @@
-import DevP2P
-import NodeCore
-import Primitives
-import SansIO
-import Simulator
 import StarlingBencode
-import StarlingSockets
+import StarlingDevP2P
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingSimulator
 import Testing
 
 @testable import StarlingDHT

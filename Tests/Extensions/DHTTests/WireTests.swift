@@ -1,7 +1,7 @@
-import Primitives
-import SansIO
 import StarlingBencode
-import StarlingSockets
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @testable import StarlingDHT

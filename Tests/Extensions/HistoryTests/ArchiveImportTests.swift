@@ -1,8 +1,8 @@
-import Chain
 import Foundation
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Testing
 
 @testable import StarlingHistory

@@ -1,8 +1,8 @@
 import Foundation
-import Primitives
 import StarlingBencode
 import StarlingDHT
-import Storage
+import StarlingPrimitives
+import StarlingStorage
 import Synchronization
 import Testing
 

@@ -1,16 +1,16 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
 import Foundation
-import KeyValue
-import Primitives
-import SansIO
+import StarlingBlocks
 import StarlingDHT
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestChains
 import StarlingTestIO
-import Storage
 import Synchronization
-import TestChains
 import Testing
 
 @testable import StarlingHistory

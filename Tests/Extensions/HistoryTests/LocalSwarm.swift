@@ -1,7 +1,7 @@
 import Foundation
-import Primitives
 import StarlingBencode
 import StarlingDHT
+import StarlingPrimitives
 import StarlingTorrent
 import Synchronization
 

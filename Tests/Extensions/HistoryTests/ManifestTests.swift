@@ -1,7 +1,7 @@
-import Chain
-import Primitives
-import SansIO
 import StarlingBencode
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @testable import StarlingHistory

@@ -1,11 +1,11 @@
-import DevP2P
-import EthCrypto
 import Foundation
-import Primitives
-import SansIO
 import StarlingBencode
-import Storage
-import TestChains
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestChains
 import Testing
 
 @testable import StarlingHistory

@@ -1,14 +1,14 @@
-import Chain
-import Consensus
 import Foundation
-import KeyValue
-import Primitives
 import StarlingBencode
+import StarlingBlocks
 import StarlingDHT
+import StarlingEngines
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestChains
 import StarlingTorrent
-import Storage
 import Synchronization
-import TestChains
 import Testing
 
 @testable import StarlingHistory

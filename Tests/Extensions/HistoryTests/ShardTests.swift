@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
 import StarlingBencode
 import StarlingDHT
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingTestChains
 import Synchronization
-import TestChains
 import Testing
 
 @testable import StarlingHistory

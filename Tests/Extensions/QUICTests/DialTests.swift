@@ -1,6 +1,6 @@
 import NIOCore
-import NodeRecord
-import Primitives
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingQUIC
 import StarlingRuntime
 import Synchronization

@@ -1,5 +1,5 @@
 import NIOCore
-import Primitives
+import StarlingPrimitives
 import StarlingQUIC
 import Synchronization
 import Testing

@@ -1,9 +1,9 @@
-import EthCrypto
 import Logging
 import NIOCore
 import NIOPosix
-import NodeRecord
-import Primitives
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingQUIC
 import StarlingRuntime
 import Synchronization

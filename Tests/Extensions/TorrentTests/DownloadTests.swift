@@ -1,12 +1,11 @@
-import DevP2P
-import KeyValue
-import Links
-import NodeCore
-import Primitives
-import SansIO
-import Simulator
 import StarlingBencode
-import StarlingSockets
+import StarlingDevP2P
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingSimulator
+import StarlingVirtualNetwork
 import Testing
 
 @testable import StarlingTorrent

@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 import Testing
 
 @testable import StarlingTorrent

@@ -1,5 +1,5 @@
-import Primitives
 import StarlingBencode
+import StarlingPrimitives
 import Testing
 
 @testable import StarlingTorrent

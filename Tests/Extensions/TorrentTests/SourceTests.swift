@@ -1,6 +1,6 @@
-import Primitives
 import StarlingBencode
-import StarlingSockets
+import StarlingDevP2P
+import StarlingPrimitives
 import Testing
 
 @testable import StarlingTorrent

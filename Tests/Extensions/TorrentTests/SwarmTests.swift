@@ -1,8 +1,8 @@
 import Foundation
-import Primitives
-import SansIO
-import Simulator
-import StarlingSockets
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingSimulator
 import Testing
 
 @testable import StarlingTorrent

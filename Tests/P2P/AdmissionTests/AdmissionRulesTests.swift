@@ -1,6 +1,6 @@
-import EthCrypto
-import NodeRecord
-import Primitives
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
 import Testing
 
 @testable import StarlingAdmission

@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import RLP
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
 @testable import StarlingAdmission

@@ -1,7 +1,7 @@
-import EthCrypto
-import Primitives
-import SansIO
 import StarlingAdmission
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 let network = Keccak256.hash("network".utf8)
 let (founder, sponsor, inviter, member, stranger) = (key(0), key(1), key(2), key(3), key(4))

@@ -1,8 +1,8 @@
-import RLP
-import SansIO
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// A number, which version 2 writes with a word before it.
 private struct Tally: Capability {

@@ -1,9 +1,9 @@
-import Primitives
-import RLP
-import SansIO
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("CapabilityHost")
 struct CapabilityHostTests {

@@ -1,8 +1,8 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// Shortcuts for connections in tests.
 enum Fixture {

@@ -1,10 +1,10 @@
-import EthCrypto
-import Primitives
-import RLPx
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLPx
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("PeerConnection: two ends on a byte pipe")
 struct ConnectionTests {

@@ -1,9 +1,9 @@
-import Primitives
-import RLPx
-import SansIO
+import StarlingPrimitives
+import StarlingRLPx
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("PeerConnection: time")
 struct ConnectionTimersTests {

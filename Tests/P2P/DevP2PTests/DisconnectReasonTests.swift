@@ -1,8 +1,8 @@
-import Primitives
-import RLPx
+import StarlingPrimitives
+import StarlingRLPx
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("Disconnect")
 struct DisconnectReasonTests {

@@ -1,10 +1,10 @@
-import EthCrypto
-import Primitives
-import RLP
-import TestVectors
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("Hello")
 struct HelloTests {

@@ -1,8 +1,8 @@
 import DequeModule
-import SansIO
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("HostRoster")
 struct HostRosterTests {

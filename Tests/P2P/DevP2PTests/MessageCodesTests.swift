@@ -1,6 +1,6 @@
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("Message codes of shared capabilities")
 struct MessageCodesTests {

@@ -1,11 +1,11 @@
-import EthCrypto
-import Primitives
-import RLP
-import RLPx
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRLPx
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("PeerConnection: what a peer can do wrong")
 struct MisbehaviourTests {

@@ -1,7 +1,7 @@
-import RLP
-import SansIO
+import StarlingRLP
+import StarlingSansIO
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// A capability as a user would write it: a ball that goes to and fro, a greeting to all, some work for a job.
 struct PingPong: Capability {

@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// Two nodes in miniature: what a node's core does with connections and hosts, without everything else.
 @Suite("A capability between two nodes")

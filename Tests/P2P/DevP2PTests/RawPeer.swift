@@ -1,10 +1,10 @@
-import EthCrypto
-import Primitives
-import RLP
-import RLPx
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRLPx
+import StarlingSansIO
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// A peer that has done the key exchange with a `PeerConnection`, and can now send it whatever it likes.
 struct RawPeer: ~Copyable {

@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("RequestTable")
 struct RequestTableTests {

@@ -1,7 +1,7 @@
-import SansIO
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("RequestTracker")
 struct RequestTrackerTests {

@@ -1,7 +1,7 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 enum TestPeer {
     static func make(_ number: UInt64) -> Peer {

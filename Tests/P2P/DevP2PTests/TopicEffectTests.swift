@@ -1,6 +1,6 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// A capability with a topic: it accepts what begins with its realm, and puts off what is empty.

@@ -1,10 +1,10 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 @Suite struct CandidateSampleTests {
     private static let keys = (0..<60).map { Sample.key($0).publicKey }

@@ -1,10 +1,10 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 /// How often strangers are answered and listened to, beside the limits for all (`DiscoveryV4LimitTests`).
 @Suite("discv4: how often")

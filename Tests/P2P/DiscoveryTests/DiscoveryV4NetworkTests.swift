@@ -1,8 +1,8 @@
-import Discovery
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// Whole networks in virtual time.

@@ -1,10 +1,10 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 /// What bounds the work that others can cause by discv5, and whose word counts.
 @Suite("discv5: limits, and whose word counts")

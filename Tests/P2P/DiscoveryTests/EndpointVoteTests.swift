@@ -1,9 +1,9 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 @Suite struct EndpointVoteTests {
     private let now: Instant = Sample.start

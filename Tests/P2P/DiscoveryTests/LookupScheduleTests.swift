@@ -1,8 +1,8 @@
-import NodeRecord
-import SansIO
+import StarlingNodeRecord
+import StarlingSansIO
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 @Suite struct LookupScheduleTests {
     var random = NodeRandom(seed: 4)

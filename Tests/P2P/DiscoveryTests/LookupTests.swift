@@ -1,7 +1,7 @@
-import Discovery
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite struct LookupTests {

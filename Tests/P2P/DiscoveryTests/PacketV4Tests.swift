@@ -1,8 +1,8 @@
-import Discovery
-import EthCrypto
-import NodeRecord
-import Primitives
-import RLP
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
 /// Packets and their envelope, without a node.

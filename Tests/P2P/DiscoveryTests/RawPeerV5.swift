@@ -1,9 +1,9 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 /// A discv5 peer made of single packets.
 struct RawPeerV5 {

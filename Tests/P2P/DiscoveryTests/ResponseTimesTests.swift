@@ -1,7 +1,7 @@
-import Primitives
+import StarlingPrimitives
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 @Suite("Timeouts from measured round trips")
 struct ResponseTimesTests {

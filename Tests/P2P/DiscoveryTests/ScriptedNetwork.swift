@@ -1,9 +1,9 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 /// A node under test, and remote nodes at arbitrary addresses that only respond. Datagrams arrive without delay.
 struct ScriptedNetwork {

@@ -1,8 +1,8 @@
-import Discovery
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Keys, contacts and ids for the tests of this target.
 enum Sample {

@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 @Suite("Keys to name in queries")
 struct TargetStockTests {

@@ -1,9 +1,9 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 @Suite struct VerificationTests {
     private static let versions: [DiscoveryVersion] = [.v4, .v5]

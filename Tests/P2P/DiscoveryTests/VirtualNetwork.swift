@@ -1,8 +1,8 @@
-import Discovery
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Discovery nodes on one address, with latency, loss and a clock that jumps from event to event.
 struct VirtualNetwork {

@@ -1,9 +1,9 @@
-import EthCrypto
-import NodeRecord
-import Primitives
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
 import Testing
 
-@testable import Discovery
+@testable import StarlingDiscovery
 
 /// The known answers of the specification (discv5-wire-test-vectors.md), both ways.
 @Suite struct WireV5Tests {

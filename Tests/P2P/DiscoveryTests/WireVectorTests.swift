@@ -1,8 +1,8 @@
-import Discovery
-import EthCrypto
-import NodeRecord
-import Primitives
-import TestVectors
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 /// Packets of other implementations.

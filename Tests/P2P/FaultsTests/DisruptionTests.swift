@@ -1,4 +1,4 @@
-import Faults
+import StarlingFaults
 import Testing
 
 @Suite("Faults as people write them, and what they do")

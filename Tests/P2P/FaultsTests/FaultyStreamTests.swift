@@ -1,5 +1,5 @@
-import Faults
-import SansIO
+import StarlingFaults
+import StarlingSansIO
 import Testing
 
 @Suite("A stream over a faulty link")

@@ -1,8 +1,8 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import NodeCore
+@testable import StarlingNodeCore
 
 @Suite("Clock skew estimation")
 struct ClockEstimateTests {

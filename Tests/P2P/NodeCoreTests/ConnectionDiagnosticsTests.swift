@@ -1,11 +1,11 @@
-import DevP2P
-import EthCrypto
-import KeyValue
-import NodeCore
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite("Warnings about connections that can't be made")

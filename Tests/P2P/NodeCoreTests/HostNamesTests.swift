@@ -1,10 +1,10 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import NodeCore
+@testable import StarlingNodeCore
 
 /// The schedule of lookups, in virtual time.
 @Suite("Nodes by host name")

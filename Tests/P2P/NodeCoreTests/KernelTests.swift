@@ -1,16 +1,16 @@
-import DevP2P
-import Discovery
-import EthCrypto
-import KeyValue
-import NodeRecord
-import PeerBook
-import Primitives
-import RLP
-import SansIO
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Synchronization
 import Testing
 
-@testable import NodeCore
+@testable import StarlingNodeCore
 
 /// A capability that greets its peers, counts on a worker thread, and reports its peer count.
 private struct Greeter: Capability {

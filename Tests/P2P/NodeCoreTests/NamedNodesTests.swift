@@ -1,10 +1,10 @@
-import DevP2P
-import EthCrypto
-import KeyValue
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 

@@ -1,11 +1,11 @@
-import DevP2P
-import EthCrypto
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import NodeCore
+@testable import StarlingNodeCore
 
 @Suite("Summaries of connection failures")
 struct ObstaclesTests {

@@ -1,12 +1,12 @@
-import DevP2P
-import EthCrypto
-import KeyValue
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import NodeCore
+@testable import StarlingNodeCore
 
 /// The addresses that peers advertise in prune messages.
 @Suite("Peer exchange")

@@ -1,12 +1,12 @@
-import DevP2P
-import EthCrypto
-import KeyValue
-import NodeCore
-import NodeLists
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeLists
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 

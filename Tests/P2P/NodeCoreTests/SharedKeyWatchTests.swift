@@ -1,8 +1,8 @@
-import DevP2P
-import NodeCore
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingNodeCore
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite("Two nodes with one key")

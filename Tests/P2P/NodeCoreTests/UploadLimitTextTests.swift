@@ -1,4 +1,4 @@
-import NodeCore
+import StarlingNodeCore
 import Testing
 
 @Suite("Parsing upload limits")

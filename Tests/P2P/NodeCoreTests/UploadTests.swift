@@ -1,10 +1,10 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
-@testable import NodeCore
+@testable import StarlingDevP2P
+@testable import StarlingNodeCore
 
 @Suite("Upload scheduling")
 struct UploadTests {

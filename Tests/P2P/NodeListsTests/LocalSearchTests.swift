@@ -1,10 +1,10 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import NodeLists
+@testable import StarlingNodeLists
 
 @Suite("Nodes on the local network")
 struct LocalSearchTests {

@@ -1,9 +1,9 @@
-import EthCrypto
-import NodeRecord
-import Primitives
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
 import Testing
 
-@testable import NodeLists
+@testable import StarlingNodeLists
 
 @Suite("Nodes in texts, as people keep them")
 struct NodeLinesTests {

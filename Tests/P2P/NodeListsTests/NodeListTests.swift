@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeLists
-import NodeRecord
-import TestVectors
+import StarlingEthCrypto
+import StarlingNodeLists
+import StarlingNodeRecord
+import StarlingTestVectors
 import Testing
 
 @Suite("Node lists (EIP-1459)")

@@ -1,8 +1,8 @@
-import EthCrypto
-import NodeLists
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeLists
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite("Walks of node lists")

@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import RLP
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
 /// The example record of EIP-778 and what a peer can do to it.

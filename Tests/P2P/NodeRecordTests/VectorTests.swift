@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import TestVectors
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 /// Records and URLs of other implementations and of live networks.

@@ -1,5 +1,5 @@
-import PeerBook
-import SansIO
+import StarlingPeerBook
+import StarlingSansIO
 import Testing
 
 @Suite struct DialRampTests {

@@ -1,10 +1,10 @@
-import DevP2P
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import PeerBook
+@testable import StarlingPeerBook
 
 @Suite struct DialTests {
     @Test func aCandidateIsDialedAtOnce() {

@@ -1,8 +1,8 @@
-import DevP2P
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// An attacker who knows this node's limits, and has many IDs in a few network groups.

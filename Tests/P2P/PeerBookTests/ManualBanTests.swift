@@ -1,11 +1,11 @@
-import DevP2P
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import PeerBook
+@testable import StarlingPeerBook
 
 @Suite struct ManualBanTests {
     @Test(arguments: [Node(1).id.hex, "\(Node(1).contact.enode)", "34.1.0.1", "34.1.2.3/16"])

@@ -1,9 +1,9 @@
-import DevP2P
-import EthCrypto
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// The books of several nodes on one address, connected in memory. A devnet must form within seconds.

@@ -1,10 +1,10 @@
-import DevP2P
-import EthCrypto
-import NodeRecord
-import PeerBook
-import Primitives
-import RLPx
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingRLPx
+import StarlingSansIO
 import Testing
 
 @Suite("Nodes that move, can't be dialed, or come through a relay")

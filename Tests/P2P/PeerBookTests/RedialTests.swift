@@ -1,11 +1,11 @@
-import DevP2P
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import PeerBook
+@testable import StarlingPeerBook
 
 @Suite struct RedialTests {
     @Test(arguments: [nil, CloseCause.remote(.tooManyPeers)])

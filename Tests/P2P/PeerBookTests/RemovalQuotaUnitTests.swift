@@ -1,10 +1,10 @@
-import DevP2P
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import PeerBook
+@testable import StarlingPeerBook
 
 /// Tests `RemovalQuota` in isolation. `RemovalQuotaTests` covers its use by the book.
 @Suite("Removal quota")

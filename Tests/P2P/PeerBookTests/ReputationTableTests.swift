@@ -1,7 +1,7 @@
-import DevP2P
 import Foundation
-import PeerBook
-import TestVectors
+import StarlingDevP2P
+import StarlingPeerBook
+import StarlingTestVectors
 import Testing
 
 @Suite("The reputation table's file format")

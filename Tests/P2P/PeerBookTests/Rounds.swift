@@ -1,9 +1,9 @@
-import DevP2P
-import EthCrypto
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// A test node whose key is derived from a number. By default, each number has its own /16.

@@ -1,11 +1,11 @@
-import DevP2P
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import PeerBook
+@testable import StarlingPeerBook
 
 /// Two nodes dial each other at the same moment: whatever the order of events, one connection must be left at the end,
 /// the same one on both sides.

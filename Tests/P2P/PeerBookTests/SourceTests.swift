@@ -1,7 +1,7 @@
-import DevP2P
-import NodeRecord
-import PeerBook
-import Primitives
+import StarlingDevP2P
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
 import Testing
 
 @Suite("Peer sources")

@@ -1,8 +1,8 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 import Testing
 
-@testable import PeerBook
+@testable import StarlingPeerBook
 
 @Suite("The states of a node with offences")
 struct StandingTests {

@@ -1,8 +1,8 @@
-import DevP2P
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// Node IDs are free and IP addresses aren't, so offences from a subnet reduce the slots for its new nodes.

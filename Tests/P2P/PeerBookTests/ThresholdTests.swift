@@ -1,8 +1,8 @@
-import DevP2P
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 /// Each state ends well below the threshold that starts it, so that no peer flaps around a threshold.

@@ -1,6 +1,6 @@
-import DevP2P
-import PeerBook
-import SansIO
+import StarlingDevP2P
+import StarlingPeerBook
+import StarlingSansIO
 import Testing
 
 @Suite("Peers that can't serve the current sync stage") struct UnhelpfulPeerTests {

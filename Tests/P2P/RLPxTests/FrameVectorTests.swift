@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
-import TestVectors
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 @Suite("FrameCodec: known answers")
 struct FrameVectorTests {

@@ -1,7 +1,7 @@
-import EthCrypto
-import SansIO
+import StarlingEthCrypto
+import StarlingSansIO
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 /// Two ends of one connection.
 struct HandshakePair {

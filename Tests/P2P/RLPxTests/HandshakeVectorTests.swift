@@ -1,11 +1,11 @@
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
-import TestVectors
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTestVectors
 import Testing
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 @Suite("Handshake: known answers")
 struct HandshakeVectorTests {

@@ -1,10 +1,10 @@
-import EthCrypto
-import Primitives
-import RLP
-import TestVectors
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
 import Testing
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 @Suite("The key proof and frames of the QUIC draft")
 struct KeyProofTests {

@@ -1,8 +1,8 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 /// The example handshake of EIP-8 and what follows from it, computed with independent code.
 enum KnownAnswers {

@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 @Suite("Without crypto, as simulations want it")
 struct PlainTests {

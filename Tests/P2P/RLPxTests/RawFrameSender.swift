@@ -1,7 +1,7 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 /// Makes authentic frames of any content, for the receiving end of `HandshakePair(seed:)`: what a peer could send that
 /// breaks the format above the MACs. Written from the specification, without the codec.

@@ -1,7 +1,7 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 extension Instant {
     static let start = Instant(unixSeconds: 1_700_000_000)

@@ -1,7 +1,7 @@
-import SansIO
+import StarlingSansIO
 import Testing
 
-@testable import Topics
+@testable import StarlingTopics
 
 @Suite("Batching of published messages") struct PublicationBurstTests {
     @Test func onlyABurstIsHeldUntilItsBatchIsFull() {

@@ -1,6 +1,6 @@
 import Foundation
 import StarlingTestIO
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 extension TestProcess {

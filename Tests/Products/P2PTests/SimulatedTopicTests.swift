@@ -1,5 +1,5 @@
-import Faults
 import Foundation
+import StarlingFaults
 import StarlingTesting
 import Testing
 

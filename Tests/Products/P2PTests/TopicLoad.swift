@@ -1,4 +1,4 @@
-import Faults
+import StarlingFaults
 import StarlingTesting
 
 /// Publishes numbered messages regardless of congestion, and records what arrives.

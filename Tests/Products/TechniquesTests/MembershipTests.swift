@@ -1,7 +1,7 @@
 import Foundation
 import StarlingChain
+import StarlingTestVectors
 import StarlingTesting
-import TestVectors
 import Testing
 
 @testable import starling_membership

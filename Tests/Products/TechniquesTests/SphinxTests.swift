@@ -1,5 +1,5 @@
 import StarlingChain
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 @testable import starling_onion

@@ -1,9 +1,9 @@
-import Chain
-import Execution
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingExecution
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 @Suite struct BlobFeeTests {

@@ -1,12 +1,12 @@
-import Chain
-import KeyValue
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingJSONRPC
-import Storage
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestChains
+import StarlingTestVectors
 import Synchronization
-import TestChains
-import TestVectors
 import Testing
 
 /// A store that refuses writes once it is frozen, as a read-only database does.

@@ -1,10 +1,10 @@
-import Chain
-import KeyValue
-import NodeRPC
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestVectors
 import Synchronization
-import TestVectors
 import Testing
 
 /// Caches each read until the next write, as RocksStore does.

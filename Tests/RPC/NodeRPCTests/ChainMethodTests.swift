@@ -1,17 +1,17 @@
-import Chain
-import EthCrypto
-import Execution
-import Gossip
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEthCrypto
 import StarlingEthRPC
-import Storage
-import TestChains
-import TestVectors
+import StarlingExecution
+import StarlingGossip
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingJSONRPC
+@testable import StarlingNodeRPC
 
 @Suite("What go-ethereum's methods show of the chain beyond blocks")
 struct ChainMethodTests {

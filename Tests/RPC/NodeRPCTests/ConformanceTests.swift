@@ -1,7 +1,7 @@
 import Foundation
-import NodeRPC
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingTestVectors
 import Testing
 
 /// The tests of github.com/ethereum/execution-apis, whose answers are go-ethereum's, on their chain.

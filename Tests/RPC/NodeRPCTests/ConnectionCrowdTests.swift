@@ -1,9 +1,9 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingHTTP
+@testable import StarlingNodeRPC
 
 /// A crowd that `#expect` may change.
 private final class Crowd {

@@ -1,10 +1,10 @@
 import Foundation
 import NIOCore
 import NIOPosix
-import NodeRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
+import StarlingTestVectors
 import Synchronization
-import TestVectors
 import Testing
 
 /// Clients that take a connection and don't use it well, on sockets. A test that finds the fault doesn't end by itself.

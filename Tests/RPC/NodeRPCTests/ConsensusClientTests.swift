@@ -1,19 +1,19 @@
-import Chain
-import EthNode
-import Execution
-import KeyValue
-import Networks
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthNode
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
-import Storage
-import TestVectors
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingEngineAPI
 @testable import StarlingMonitoring
+@testable import StarlingNodeRPC
 
 @Suite("The Engine API as consensus clients use it")
 struct ConsensusClientTests {

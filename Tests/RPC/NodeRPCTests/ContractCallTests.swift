@@ -1,9 +1,9 @@
-import Chain
-import Execution
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingExecution
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 /// Returns its input, and needs 70,000 gas, of which it gives 30,000 back. The inputs 1 and 2 fail, and 3

@@ -1,16 +1,16 @@
-import Chain
-import EthCrypto
-import EthNode
-import KeyValue
-import Networks
-import NodeCore
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingDevChain
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingEthRPC
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingPrimitives
 import StarlingRuntime
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 /// What test suites do with `starling dev`, on a node in this process.

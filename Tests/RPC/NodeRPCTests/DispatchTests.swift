@@ -1,8 +1,8 @@
-import TestVectors
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingJSONRPC
+@testable import StarlingNodeRPC
 
 @Suite("JSON-RPC 2.0 over HTTP: requests, batches, errors")
 struct DispatchTests {

@@ -1,14 +1,14 @@
-import Chain
-import EthNode
-import Execution
 import Foundation
-import Primitives
+import StarlingBlocks
+import StarlingEthNode
+import StarlingExecution
 import StarlingJSONRPC
+import StarlingPrimitives
 import Synchronization
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingEngineAPI
+@testable import StarlingNodeRPC
 
 /// Executes transfers, but none while it is closed.
 private final class GatedExecutor: BlockExecutor {

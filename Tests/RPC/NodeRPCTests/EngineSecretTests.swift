@@ -1,11 +1,11 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingEngineAPI
 @testable import StarlingJSONRPC
+@testable import StarlingNodeRPC
 
 @Suite("The tokens of the Engine API")
 struct EngineSecretTests {

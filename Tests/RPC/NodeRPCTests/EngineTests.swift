@@ -1,24 +1,24 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthNode
-import Execution
 import Foundation
-import KeyValue
-import Networks
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
-import TestVectors
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestVectors
+import StarlingTrie
 import Testing
-import Trie
 
-@testable import NodeRPC
 @testable import StarlingEngineAPI
 @testable import StarlingEthRPC
+@testable import StarlingNodeRPC
 
 /// A consensus client that talks to a node on sockets.
 @Suite("The Engine API")

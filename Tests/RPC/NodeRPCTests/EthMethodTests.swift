@@ -1,18 +1,18 @@
-import Chain
-import EthCrypto
-import Execution
-import KeyValue
-import NodeRPC
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
 import StarlingJSONRPC
-import Storage
-import TestChains
-import TestVectors
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTestChains
+import StarlingTestVectors
+import StarlingTrie
 import Testing
-import Trie
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("eth_*: chain, state and transactions")
 struct EthMethodTests {

@@ -1,12 +1,12 @@
-import Chain
-import Execution
-import KeyValue
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingExecution
 import StarlingJSONRPC
-import Storage
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestVectors
 import Synchronization
-import TestVectors
 import Testing
 
 /// A store whose reads of block bodies fail on demand.

@@ -1,4 +1,4 @@
-import Chain
+import StarlingBlocks
 import StarlingJSONRPC
 import Testing
 

@@ -1,11 +1,11 @@
-import Chain
-import Execution
-import KeyValue
 import NIOCore
-import NodeRPC
-import Primitives
-import Storage
-import TestVectors
+import StarlingBlocks
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 @testable import StarlingEthRPC

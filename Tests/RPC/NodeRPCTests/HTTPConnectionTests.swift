@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
-import NodeRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
 import Testing
 
 /// What a client sees that keeps its connection, sends requests ahead, or meets the end of the server.

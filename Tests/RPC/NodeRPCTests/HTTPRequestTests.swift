@@ -1,12 +1,12 @@
 import NIOCore
 import NIOHTTP1
-import Primitives
-import SansIO
 import StarlingJSONRPC
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingHTTP
+@testable import StarlingNodeRPC
 
 @Suite("What the server reads in the head of a request, and the date of a response")
 struct HTTPRequestTests {

@@ -1,15 +1,15 @@
-import Chain
-import EthNode
-import Execution
-import KeyValue
-import Primitives
+import StarlingBlocks
+import StarlingEthNode
+import StarlingExecution
 import StarlingJSONRPC
-import Storage
-import TestVectors
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
-@testable import Sync
+@testable import StarlingNodeRPC
+@testable import StarlingSync
 
 @Suite("Blocks whose history was dropped, and the stages of a download")
 struct HistoryMethodTests {

@@ -1,8 +1,8 @@
-import JSONText
 import StarlingJSONRPC
+import StarlingJSONText
 import Testing
 
-@testable import NodeRPC
+@testable import StarlingNodeRPC
 
 @Suite("JSON")
 struct JSONTests {

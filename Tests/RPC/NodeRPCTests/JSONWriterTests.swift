@@ -1,8 +1,8 @@
-import Chain
-import NodeRPC
-import Primitives
-import SansIO
+import StarlingBlocks
 import StarlingJSONRPC
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
 @Suite("The streaming JSON writer")

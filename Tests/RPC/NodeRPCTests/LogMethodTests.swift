@@ -1,11 +1,11 @@
-import Chain
-import EthCrypto
-import KeyValue
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
 import StarlingJSONRPC
-import Storage
-import TestVectors
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 @Suite("eth_getLogs")

@@ -1,12 +1,12 @@
-import Chain
-import Primitives
-import RLP
+import StarlingBlocks
 import StarlingEthRPC
 import StarlingJSONRPC
-import TestVectors
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
+@testable import StarlingNodeRPC
 
 /// Mainnet blocks from their RLP, beside what a mainnet node answered for them.
 @Suite("Blocks as mainnet nodes show them")

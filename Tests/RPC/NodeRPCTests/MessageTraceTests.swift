@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthCrypto
-import NodeRPC
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingRLP
 import StarlingRuntime
-import Storage
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 @testable import StarlingJSONRPC

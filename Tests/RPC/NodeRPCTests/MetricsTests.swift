@@ -1,14 +1,14 @@
-import DevP2P
-import EthCrypto
-import EthNode
-import NodeCore
-import NodeRPC
-import PeerBook
-import Primitives
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingJSONRPC
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingPeerBook
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
-import TestVectors
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 @Suite("GET /metrics")

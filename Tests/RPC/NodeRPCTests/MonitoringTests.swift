@@ -1,22 +1,22 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import Files
 import Foundation
 import Logging
-import NodeCore
-import PeerBook
-import Primitives
-import SansIO
-import Storage
-import Sync
-import TestVectors
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingFiles
+import StarlingNodeCore
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingJSONRPC
 @testable import StarlingMonitoring
+@testable import StarlingNodeRPC
 
 @Suite("What operators watch: metrics on a port of their own, calls, Testnet/monitoring")
 struct MonitoringTests {

@@ -1,21 +1,21 @@
-import Chain
-import EthCrypto
-import EthNode
-import NodeCore
-import NodeRPC
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingJSONRPC
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
-import Sync
-import TestChains
-import TestVectors
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 @Suite("web3_*, net_*, txpool_*, admin_*, rpc_*, starling_*")
 struct NodeMethodTests {

@@ -1,13 +1,13 @@
-import Chain
-import Execution
-import Primitives
+import StarlingBlocks
 import StarlingDevChain
-import TestVectors
+import StarlingExecution
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingEngineAPI
 @testable import StarlingJSONRPC
+@testable import StarlingNodeRPC
 
 @Suite("Null counts as absent")
 struct NullArgumentTests {

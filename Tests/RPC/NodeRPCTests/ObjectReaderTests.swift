@@ -1,5 +1,5 @@
-import NodeRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
 import Testing
 
 @Suite("Reading the members of a request's objects")

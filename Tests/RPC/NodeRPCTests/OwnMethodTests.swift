@@ -1,12 +1,12 @@
-import DevP2P
-import EthCrypto
-import NodeRPC
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
 import StarlingEthRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
+import StarlingPrimitives
 import StarlingRuntime
-import TestVectors
+import StarlingSansIO
+import StarlingTestVectors
 import Testing
 
 /// Counts what it is told, and says so to RPC clients, in metrics and in events.

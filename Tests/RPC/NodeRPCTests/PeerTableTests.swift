@@ -1,6 +1,6 @@
-import NodeRPC
 import StarlingJSONRPC
 import StarlingMonitoring
+import StarlingNodeRPC
 import Testing
 
 /// What `starling peers` prints of an answer.

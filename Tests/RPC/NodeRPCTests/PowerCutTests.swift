@@ -1,17 +1,17 @@
-import Chain
-import EthNode
-import Files
 import Foundation
-import Gossip
-import KeyValue
 import Logging
-import Networks
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthNode
+import StarlingFiles
+import StarlingGenesis
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPrimitives
 import StarlingRuntime
+import StarlingSansIO
 import StarlingTestIO
+import StarlingTestVectors
 import Synchronization
-import TestVectors
 import Testing
 
 @testable import StarlingEthRPC

@@ -1,7 +1,7 @@
 import Foundation
-import NodeRPC
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingTestVectors
 import Testing
 
 /// `docs/reference/rpc.md` is what the tables of methods say. With `STARLING_REGENERATE=1` in the environment it is written anew.

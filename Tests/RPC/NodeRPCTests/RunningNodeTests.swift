@@ -1,19 +1,19 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import Execution
-import KeyValue
-import NodeCore
-import NodeRPC
-import NodeRecord
-import Primitives
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingEthRPC
+import StarlingExecution
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
-import TestVectors
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 @Suite("RPC of nodes on sockets")

@@ -1,7 +1,7 @@
-import NodeRPC
 import StarlingHTTP
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingTestVectors
 import Testing
 
 @Suite("The HTTP server: ports, hosts, origins, limits")

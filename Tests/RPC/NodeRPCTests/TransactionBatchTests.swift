@@ -1,14 +1,14 @@
-import Chain
-import EthNode
 import Foundation
 import Logging
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingEthNode
 import StarlingEthRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
+import StarlingPrimitives
 import StarlingRuntime
 import StarlingTestIO
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 @Suite("Transactions in a batch of calls")

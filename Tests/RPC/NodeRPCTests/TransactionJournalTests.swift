@@ -1,19 +1,19 @@
-import Chain
-import EthNode
-import Execution
 import Foundation
-import Gossip
 import Logging
-import Networks
-import NodeCore
-import Primitives
+import StarlingBlocks
+import StarlingEthNode
+import StarlingExecution
+import StarlingGenesis
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
 import StarlingRuntime
 import StarlingTestIO
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingEthRPC
 @testable import StarlingJSONRPC
+@testable import StarlingNodeRPC
 
 /// The response of a node that keeps these transactions.
 func keeping(_ hashes: some Sequence<Hash32>) -> [Hash32: Hash32] {

@@ -1,18 +1,18 @@
-import Chain
-import EthNode
-import EthService
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthNode
+import StarlingEthRuntime
 import StarlingJSONRPC
+import StarlingNodeCore
+import StarlingPrimitives
 import StarlingRuntime
-import TestVectors
+import StarlingSansIO
+import StarlingTestVectors
 import Testing
 
-@testable import Gossip
-@testable import NodeRPC
 @testable import StarlingEthRPC
+@testable import StarlingGossip
 @testable import StarlingMonitoring
+@testable import StarlingNodeRPC
 
 @Suite("What users learn about their transactions")
 struct TransactionStatusTests {

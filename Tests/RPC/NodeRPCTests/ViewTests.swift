@@ -1,19 +1,19 @@
-import Chain
-import Files
 import Foundation
-import NodeCore
-import NodeRPC
-import NodeRecord
-import PeerBook
-import Primitives
 import StarlingAssets
-import Storage
-import TestVectors
+import StarlingBlocks
+import StarlingFiles
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 @testable import StarlingJSONRPC
 @testable import StarlingMonitoring
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("What people and watchdogs get: the status page, /health, where peers come from")
 struct ViewTests {

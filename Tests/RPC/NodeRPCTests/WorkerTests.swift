@@ -1,13 +1,13 @@
-import Chain
-import KeyValue
 import NIOPosix
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingHTTP
 import StarlingJSONRPC
-import Storage
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestVectors
 import Synchronization
-import TestVectors
 import Testing
 
 /// Notes where it is read: a worker thread runs no event loop and no task.

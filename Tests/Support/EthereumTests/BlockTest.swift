@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
-import TestVectors
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestVectors
 
 /// A chain of blocks from its genesis on, some of them invalid. They are imported one after the other, as by a node.
 struct BlockTest {

@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Execution
-import Primitives
-import RLP
-import TestVectors
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
 
 /// A state test: accounts, and a transaction with some choices of data, gas and value. For each fork and choice it says what the state
 /// is afterwards.

@@ -1,6 +1,6 @@
-import Chain
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
 
 /// Prints each instruction as EIP-3155 writes it, for comparisons with other clients.
 final class StepPrinter: Tracer {

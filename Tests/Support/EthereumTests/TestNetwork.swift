@@ -1,5 +1,5 @@
-package import Chain
-import Primitives
+package import StarlingBlocks
+import StarlingPrimitives
 
 /// The chains that the tests name: a fork from the first block on, or the change from one fork to the next.
 package enum TestNetwork {

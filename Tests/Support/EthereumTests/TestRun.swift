@@ -1,7 +1,7 @@
-import Execution
 import Foundation
+import StarlingExecution
+import StarlingTestVectors
 import Synchronization
-import TestVectors
 
 /// Runs the tests of https://github.com/ethereum/tests, or of a folder with files like theirs, on all cores.
 package struct TestRun: Sendable {

@@ -1,8 +1,8 @@
-import DevP2P
-import EthCrypto
-import NodeCore
-import NodeLists
-import Primitives
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeCore
+import StarlingNodeLists
+import StarlingPrimitives
 
 /// A digest of what a node wanted, in order.
 struct EffectTrace {

@@ -2,8 +2,8 @@ import Logging
 import NIOCore
 import NIOEmbedded
 import NIOHTTP1
-import SansIO
 import StarlingHTTP
+import StarlingSansIO
 
 /// One connection with the HTTP server's own pipeline, on an embedded event loop.
 ///

@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Keys, addresses and moments that all targets share. Seeds depend on them.
 enum Fixed {

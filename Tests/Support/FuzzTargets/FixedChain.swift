@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthWire
-import Execution
-import KeyValue
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// A Clique chain of a few blocks with a branch, sealed by the peers: what honest messages are made of.
 struct FixedChain: Sendable {

@@ -1,5 +1,5 @@
-import Gossip
-import Primitives
+import StarlingGossip
+import StarlingPrimitives
 import Synchronization
 
 /// What the node said of submitted transactions and nobody has looked at yet.

@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
+import StarlingRLP
 
 /// Transactions: alone, in lists, with blobs; and all that is computed from their fields.
 package func fuzzTransaction(_ bytes: [UInt8]) throws(BrokenProperty) {

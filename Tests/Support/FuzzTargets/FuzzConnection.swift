@@ -1,6 +1,6 @@
-import DevP2P
-import RLPx
-import SansIO
+import StarlingDevP2P
+import StarlingRLPx
+import StarlingSansIO
 
 /// The first message of a session: any code, any payload, in authentic frames.
 package func fuzzHello(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,8 +1,8 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
 import StarlingAdmission
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 
 /// Credentials, revocations and the messages of st.admit/1. Only the seeds' own bytes may be admitted.
 package func fuzzCredential(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,7 +1,7 @@
-import Chain
-import Curves
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingCurves
+import StarlingEVM
+import StarlingPrimitives
 
 /// Checks group laws, bilinearity and KZG openings through the precompiles.
 ///

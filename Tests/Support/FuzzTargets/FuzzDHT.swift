@@ -1,8 +1,8 @@
-import Primitives
-import SansIO
 import StarlingBencode
 import StarlingDHT
-import StarlingSockets
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// A DHT node that receives hostile datagrams: raw ones, queries with a valid token, and responses to its own queries.
 package func fuzzDHT(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,7 +1,7 @@
-import Discovery
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The machine of discovery, which speaks both versions: datagrams of discv4 peers that behave and of others, and time.
 ///

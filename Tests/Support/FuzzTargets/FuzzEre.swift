@@ -1,10 +1,10 @@
-import BlockFiles
-import Chain
-import Consensus
-import Primitives
-import RLP
-import Storage
-import Trie
+import StarlingArchives
+import StarlingBlocks
+import StarlingEngines
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTrie
 
 private let versionEntry: [UInt8] = [0x65, 0x32, 0, 0, 0, 0, 0, 0]
 /// The entry types of a header, a body and slim receipts.

@@ -1,10 +1,10 @@
-import Chain
-import DevP2P
-import EthWire
-import Gossip
-import RLP
-import Sync
-import Topics
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingGossip
+import StarlingRLP
+import StarlingSync
+import StarlingTopics
 
 /// The messages of all versions of eth: the bytes as the payload of every id.
 package func fuzzEth(_ bytes: [UInt8]) throws(BrokenProperty) {

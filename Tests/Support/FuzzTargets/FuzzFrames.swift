@@ -1,4 +1,4 @@
-import RLPx
+import StarlingRLPx
 
 /// `FrameCodec.open`: any bytes, and any header and content under valid MACs, in pieces of any size.
 package func fuzzFrames(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,7 +1,7 @@
-import EthCrypto
-import Primitives
-import RLPx
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLPx
+import StarlingSansIO
 
 /// ECIES: bytes to decrypt, and bytes that are encrypted, damaged and decrypted.
 package func fuzzECIES(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,4 +1,4 @@
-import JSONText
+import StarlingJSONText
 
 /// Any text, for the parser of JSON-RPC requests and configuration files. The first byte selects the syntax and the limits.
 package func fuzzJSON(_ bytes: [UInt8]) throws(BrokenProperty) {

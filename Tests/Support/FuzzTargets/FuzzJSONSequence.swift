@@ -1,5 +1,5 @@
-import JSONText
 import StarlingHTTP
+import StarlingJSONText
 
 /// Any bytes on the IPC socket. The first two select the size of a read and the size limit of a message.
 package func fuzzJSONSequence(_ bytes: [UInt8]) throws(BrokenProperty) {

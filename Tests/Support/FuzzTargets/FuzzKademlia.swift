@@ -1,7 +1,7 @@
-import Discovery
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The table of nodes: contacts of any distance and address, checks that succeed and fail, time.
 package func fuzzKademlia(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import RLPx
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLPx
 
 /// The proof and the frames of a QUIC stream: any bytes, with or without a valid proof before them. The result must not depend
 /// on the size of the reads.

@@ -1,7 +1,7 @@
-import Chain
-import EVM
-import EthCrypto
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// The EVM with any code in two contracts that know each other, at any fork. Whatever the code is, no gas is gained, memory is
 /// paid for, what has failed has changed nothing, and the same run ends the same.

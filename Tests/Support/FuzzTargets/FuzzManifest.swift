@@ -1,6 +1,6 @@
-import Primitives
 import StarlingBencode
 import StarlingHistory
+import StarlingPrimitives
 
 /// The lists of history files: a publisher's manifest, and a mirror's index page and checksums.
 func fuzzManifest(_ bytes: [UInt8]) throws(BrokenProperty) {

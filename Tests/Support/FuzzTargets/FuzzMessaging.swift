@@ -1,9 +1,9 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
 import StarlingMessaging
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Synchronization
 
 /// Arbitrary frames of the messaging protocol, between the application's own operations.

@@ -1,15 +1,15 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import Execution
-import Gossip
-import KeyValue
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// A whole node, and everything that can happen to it: datagrams, connections of hostile peers, jobs that end in any
 /// order, deadlines, its user. The bytes are a sequence of inputs.

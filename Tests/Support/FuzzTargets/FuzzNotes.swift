@@ -1,4 +1,4 @@
-import DevP2P
+import StarlingDevP2P
 
 /// A capability that only has a topic, so that the fuzzed node has one. The first byte of a message is its verdict.
 struct FuzzNotes: Capability {

@@ -1,7 +1,7 @@
-import Discovery
-import EthCrypto
-import Primitives
-import RLP
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 
 /// discv4 datagrams: any bytes, and any content under a valid hash and signature.
 package func fuzzPacket(_ bytes: [UInt8]) throws(BrokenProperty) {

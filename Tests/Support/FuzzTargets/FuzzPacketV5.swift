@@ -1,6 +1,6 @@
-import Discovery
-import EthCrypto
-import Primitives
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// discv5 packets and messages: any bytes as a datagram, as an unmasked packet, and as the plaintext of a message.
 package func fuzzPacketV5(_ bytes: [UInt8]) throws(BrokenProperty) {

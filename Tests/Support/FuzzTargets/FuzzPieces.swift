@@ -1,9 +1,9 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
-import Topics
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTopics
 
 /// The messages of st.piece/1, and a capability that three peers drive with the same bytes as a program.
 package func fuzzPieces(_ bytes: [UInt8]) throws(BrokenProperty) {

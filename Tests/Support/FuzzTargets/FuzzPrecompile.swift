@@ -1,6 +1,6 @@
-import Chain
-package import EVM
-import Primitives
+import StarlingBlocks
+package import StarlingEVM
+import StarlingPrimitives
 
 /// Calls any precompile of any fork with arbitrary bytes, and checks the result against the properties of that precompile.
 package func fuzzPrecompile(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import Trie
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingTrie
 
 /// Proofs of keys and of ranges: true ones, true ones with a lie in them, and any bytes as nodes.
 ///

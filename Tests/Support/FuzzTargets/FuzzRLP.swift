@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 /// RLP: the validator against a decoder written for this purpose, reader against writer.
 package func fuzzRLP(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import RLP
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
 
 /// Node records and `enode` URLs: bytes, text, and pairs of the fuzzer's choice under a valid signature.
 package func fuzzRecord(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
 import StarlingArchives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// Shard files: any set of them restores the file that their headers name, or leaves no file.
 func fuzzShard(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,8 +1,8 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
-import Sidecar
+import StarlingCapabilityPlugins
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 
 /// A program outside the node that says anything, to the session that serves it and the relay behind that.
 package func fuzzSidecar(_ bytes: [UInt8]) throws(BrokenProperty) {

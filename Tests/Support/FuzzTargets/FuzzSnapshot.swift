@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import StarlingSnapshots
-import Storage
+import StarlingArchives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// A genesis state with accounts, storage and bytecode.
 private let snapshotSource: ChainStore = {

@@ -1,9 +1,9 @@
-import DevP2P
-import Primitives
-import RLP
-import SansIO
+import StarlingDevP2P
 import StarlingMessaging
-import Topics
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTopics
 
 /// The messages of topics/2 and of typed topics, and a capability that three peers drive with the same bytes as a program.
 package func fuzzTopics2(_ bytes: [UInt8]) throws(BrokenProperty) {

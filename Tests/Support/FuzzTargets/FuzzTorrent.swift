@@ -1,8 +1,7 @@
-import DevP2P
-import Primitives
-import SansIO
 import StarlingBencode
-import StarlingSockets
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTorrent
 
 /// Bencoding: what parses has a canonical encoding of the same length and value.

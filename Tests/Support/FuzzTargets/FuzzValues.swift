@@ -1,7 +1,7 @@
-import DevP2P
-import EthCrypto
-import Primitives
+import StarlingDevP2P
+import StarlingEthCrypto
 import StarlingMessaging
+import StarlingPrimitives
 
 /// Typed values. The input is the length of the shape in two bytes, the shape, and the values.
 package func fuzzValues(_ bytes: [UInt8]) throws(BrokenProperty) {

@@ -1,16 +1,16 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthWire
-import Execution
-import Gossip
-import Primitives
-import RLP
-import Storage
-import Sync
-import Topics
-import Trie
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingSync
+import StarlingTopics
+import StarlingTrie
 
 /// What a peer says on an open connection: messages of `eth`, `topics` and `blocks`, honest ones, damaged ones and nonsense.
 struct HostileEthPeer {

@@ -1,7 +1,7 @@
-import EthCrypto
-import Primitives
-import RLPx
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLPx
+import StarlingSansIO
 
 /// Makes frames with valid MACs of any header and content: what only a peer with the session's keys can send. Written
 /// from the specification, without the codec (rlpx.md, "Framing").

@@ -1,9 +1,9 @@
-import Discovery
-import EthCrypto
-import NodeRecord
-import Primitives
-import RLP
-import SansIO
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 
 /// Peers that speak discv4 with a node: well, badly, and in each other's name.
 struct HostilePeers {

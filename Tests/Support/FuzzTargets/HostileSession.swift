@@ -1,9 +1,9 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
-import RLPx
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRLPx
+import StarlingSansIO
 
 /// A `PeerConnection` that peer 0 has dialed, seen from that peer, who has the keys and may send what it likes. Checks
 /// what a driver relies on after every step.

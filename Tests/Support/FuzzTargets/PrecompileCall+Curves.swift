@@ -1,5 +1,5 @@
-import EVM
-import Primitives
+import StarlingEVM
+import StarlingPrimitives
 
 /// The properties of the BN254 and BLS12-381 precompiles that hold for arbitrary bytes.
 extension PrecompileCall {

@@ -1,6 +1,6 @@
-import Chain
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
 
 extension Precompile {
     /// Calls the latest version of the precompile at an address. Returns nil if it rejects the input.

@@ -1,4 +1,4 @@
-import RLP
+import StarlingRLP
 
 /// Makes canonical RLP of any bytes, and leaves canonical RLP as it is.
 ///

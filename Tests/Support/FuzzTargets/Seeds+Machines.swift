@@ -1,4 +1,4 @@
-import Chain
+import StarlingBlocks
 
 extension Seeds {
     static func joined(_ parts: [[UInt8]]) -> [UInt8] { Array(parts.joined()) }

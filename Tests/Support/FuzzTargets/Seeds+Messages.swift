@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import Discovery
-import EthCrypto
-import EthWire
-import Gossip
-import NodeRecord
-import Primitives
-import RLP
-import SansIO
-import Storage
-import Topics
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingGossip
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingTopics
 
 extension Seeds {
     @Sendable static func hello() -> [[UInt8]] {

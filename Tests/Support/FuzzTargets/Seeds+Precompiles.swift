@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 extension Seeds {
     static func bytes(_ hex: String...) -> [UInt8] {

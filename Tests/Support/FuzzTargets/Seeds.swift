@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import NodeRecord
-import Primitives
-import RLP
-import RLPx
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRLPx
+import StarlingSansIO
 
 /// Inputs to begin with, made with our own encoders. `./Tools/fuzz --seeds` writes them to Tools/Fuzz/Seeds.
 enum Seeds {

@@ -1,6 +1,6 @@
-package import Chain
-package import EthCrypto
-package import Primitives
+package import StarlingBlocks
+package import StarlingEthCrypto
+package import StarlingPrimitives
 
 /// Keys, accounts and transfers for new tests, the same in all of them.
 ///

@@ -1,10 +1,10 @@
-package import Chain
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import SansIO
+package import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 
 /// Blocks with access lists (EIP-7928) that change accounts at random. The state roots are computed anew from all accounts for each
 /// block, and not from the lists.

@@ -1,9 +1,9 @@
-import Chain
-package import Consensus
-import Execution
-import KeyValue
-import SansIO
-package import Storage
+import StarlingBlocks
+package import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingSansIO
+package import StarlingStorage
 
 /// The store of a node that executes nothing: its state follows its chain by the access lists of the blocks.
 package struct ListedStore {

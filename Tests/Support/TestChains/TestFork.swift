@@ -1,6 +1,6 @@
-package import Chain
-package import Execution
 import Foundation
+package import StarlingBlocks
+package import StarlingExecution
 
 /// The fork of the fixtures in the RPC and block builder tests. With `TEST_STARLING_FORK=amsterdam`, they use that one.
 package enum TestFork {

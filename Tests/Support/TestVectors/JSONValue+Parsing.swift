@@ -1,4 +1,4 @@
-import JSONText
+import StarlingJSONText
 
 extension JSONValue {
     /// Parses one JSON document (RFC 8259). If a key occurs twice, the last value wins.

@@ -1,11 +1,11 @@
-import Chain
-import Execution
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingExecution
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// `starling-bench-floor GENESIS BLOCKS LAST` measures the least work that a node must do for the blocks up to `LAST` in a file of
 /// `starling db export`. It prints the CPU seconds for sender recovery, execution and the state roots, as JSON. The state is in memory.

@@ -1,10 +1,10 @@
-import Chain
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
-import Trie
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingTrie
 
 /// Writes blocks of token transfers whose bodies and receipts match their headers. The transactions have random signatures, and
 /// aren't executed.

@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
 /// Writes random accounts and slots in key order, without preimages and tries. Memory doesn't grow with the state.
 ///

@@ -1,11 +1,11 @@
-import Chain
-import Execution
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import RocksStore
-import Storage
+import StarlingBlocks
+import StarlingExecution
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
+import StarlingStorage
 
 /// `starling-bench-state GENESIS DATABASE ENTRIES BLOCKS CONTRACT...` writes the database that the serving node of
 /// `./Tools/interop state-sync` starts from: a state of `ENTRIES` accounts and slots, and `BLOCKS` blocks of history. Each

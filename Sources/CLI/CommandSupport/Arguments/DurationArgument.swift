@@ -1,5 +1,5 @@
 import ArgumentParser
-import SansIO
+import StarlingSansIO
 
 /// A time such as `--duration`, which is a number of seconds or has units, such as `90s` or `1h30m`.
 package enum DurationArgument {

@@ -1,6 +1,6 @@
 package import ArgumentParser
-import Files
 package import Foundation
+import StarlingFiles
 package import StarlingJSONRPC
 
 /// The options by which a command reaches a running node.

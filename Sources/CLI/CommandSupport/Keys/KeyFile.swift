@@ -1,7 +1,7 @@
-package import EthCrypto
-import Files
 import Foundation
-import Primitives
+package import StarlingEthCrypto
+import StarlingFiles
+import StarlingPrimitives
 
 /// A private key in a file: 64 hexadecimal digits, like go-ethereum's nodekey, or a `Keystore`.
 package enum KeyFile {

@@ -1,7 +1,7 @@
-import EthCrypto
 import Foundation
-import Primitives
+import StarlingEthCrypto
 import StarlingJSONRPC
+import StarlingPrimitives
 
 /// A private key that is encrypted with a password: version 3 of the Web3 Secret Storage format, as in go-ethereum.
 enum Keystore {

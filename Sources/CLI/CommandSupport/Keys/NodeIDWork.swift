@@ -1,6 +1,6 @@
-package import EthCrypto
-import Files
 import Foundation
+package import StarlingEthCrypto
+import StarlingFiles
 
 /// Generates keys whose node ids carry proof of work.
 package enum NodeIDWork {

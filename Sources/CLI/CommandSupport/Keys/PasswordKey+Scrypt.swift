@@ -1,5 +1,5 @@
 import CSodium
-import EthCrypto
+import StarlingEthCrypto
 
 extension PasswordKey {
     /// scrypt (RFC 7914). `n` must be a power of two, and `r` and `p` positive.

@@ -1,5 +1,5 @@
 package import ArgumentParser
-import Files
+import StarlingFiles
 
 /// The password of encrypted key files.
 package struct PasswordOption: ParsableArguments {

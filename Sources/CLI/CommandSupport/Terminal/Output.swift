@@ -1,7 +1,7 @@
 package import ArgumentParser
-import Files
 import Foundation
-import Primitives
+import StarlingFiles
+import StarlingPrimitives
 
 /// Prints to standard output, with control and invisible characters escaped. It shadows `Swift.print` in this module,
 /// so that no command can forget to escape untrusted text.

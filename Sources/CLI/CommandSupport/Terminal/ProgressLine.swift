@@ -1,8 +1,8 @@
-import Files
 import Foundation
-import Primitives
-import SansIO
-import Sync
+import StarlingFiles
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingSync
 
 /// The progress of a long command: one line on standard error that is redrawn in place. In a pipe, or on a terminal with
 /// TERM=dumb, `show` writes a new line every ten seconds instead.

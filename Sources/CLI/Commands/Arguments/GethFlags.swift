@@ -1,5 +1,5 @@
 import ArgumentParser
-import CommandSupport
+import StarlingCommandSupport
 
 /// Translates go-ethereum's command-line flags that have another form in Starling.
 enum GethFlags {

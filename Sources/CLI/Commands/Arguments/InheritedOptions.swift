@@ -1,6 +1,6 @@
 import ArgumentParser
-import ClusterCommands
-import CommandSupport
+import StarlingCommandSupport
+import StarlingLabCommands
 
 /// Refuses the options of `cluster` that its subcommand doesn't use. ArgumentParser accepts a parent's options anywhere on the
 /// command line. Config files and environment variables describe the whole cluster, so they aren't checked.

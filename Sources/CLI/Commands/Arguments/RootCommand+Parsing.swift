@@ -1,8 +1,8 @@
 import ArgumentParser
-import ClusterCommands
-import CommandSupport
 import Logging
-import NodeCommands
+import StarlingCommandSupport
+import StarlingLabCommands
+import StarlingNodeCommands
 
 extension RootCommand {
     /// Parses the command line, merged with config files and environment variables if the subcommand reads them.

@@ -1,5 +1,5 @@
 import ArgumentParser
-import CommandSupport
+import StarlingCommandSupport
 
 /// The error for an unknown subcommand, with suggestions.
 struct UnknownCommand: Error, CustomStringConvertible {

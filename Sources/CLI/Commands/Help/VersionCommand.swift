@@ -1,5 +1,5 @@
 import ArgumentParser
-import CommandSupport
+import StarlingCommandSupport
 
 struct VersionCommand: ParsableCommand {
     static let configuration: CommandConfiguration = .init(commandName: "version", abstract: "Show the version.")

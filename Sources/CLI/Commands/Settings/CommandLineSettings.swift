@@ -1,4 +1,4 @@
-import CommandSupport
+import StarlingCommandSupport
 
 /// The settings among a subcommand's arguments, which override environment variables and config files.
 ///

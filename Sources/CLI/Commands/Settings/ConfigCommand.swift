@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
 import Foundation
-import NodeCommands
+import StarlingCommandSupport
+import StarlingNodeCommands
 
 /// The `config` command, which validates and prints configurations.
 struct ConfigCommand: ParsableCommand {

@@ -1,4 +1,4 @@
-import CommandSupport
+import StarlingCommandSupport
 
 /// The config file format of another Ethereum client. Recognizing one replaces an error per key with a single message.
 enum ForeignConfig: String {

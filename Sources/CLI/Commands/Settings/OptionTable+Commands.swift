@@ -1,7 +1,7 @@
 import ArgumentParser
-import ClusterCommands
-import CommandSupport
-import NodeCommands
+import StarlingCommandSupport
+import StarlingLabCommands
+import StarlingNodeCommands
 
 extension OptionTable {
     /// The subcommands that read config files and environment variables.

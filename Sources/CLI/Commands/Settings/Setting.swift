@@ -1,6 +1,6 @@
-import CommandSupport
-import Files
 import Foundation
+import StarlingCommandSupport
+import StarlingFiles
 
 /// The source of an option's value.
 enum SettingSource: Hashable, CustomStringConvertible {

@@ -1,6 +1,6 @@
-import CommandSupport
 import Foundation
-import NodeCommands
+import StarlingCommandSupport
+import StarlingNodeCommands
 
 /// The settings in environment variables, such as `STARLING_HTTP_PORT`.
 struct SettingVariables {

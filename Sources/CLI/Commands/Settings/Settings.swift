@@ -1,5 +1,5 @@
 import ArgumentParser
-import CommandSupport
+import StarlingCommandSupport
 
 /// A subcommand's merged settings. Precedence: command-line flags, environment variables, config files.
 struct Settings {

@@ -1,6 +1,6 @@
-import CommandSupport
-import Files
 import Foundation
+import StarlingCommandSupport
+import StarlingFiles
 
 /// The settings of a file in TOML.
 struct SettingsFile {

@@ -1,5 +1,5 @@
-import Cluster
-import CommandSupport
+import StarlingCluster
+import StarlingCommandSupport
 
 /// Formats settings as TOML that `--config` accepts.
 enum SettingsText {

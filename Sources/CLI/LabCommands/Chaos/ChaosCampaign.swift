@@ -1,13 +1,12 @@
 import ArgumentParser
-import Cluster
-import ClusterCommands
-import CommandSupport
-import Files
 import Foundation
-import Scenarios
-import Simulator
+import StarlingCluster
+import StarlingCommandSupport
+import StarlingFiles
 import StarlingLab
 import StarlingRuntime
+import StarlingScenarios
+import StarlingSimulator
 import Synchronization
 
 /// Runs random playbooks side by side, and shrinks each that fails to a file.

@@ -1,13 +1,12 @@
 import ArgumentParser
-import Cluster
-import ClusterCommands
-import CommandSupport
-import Consensus
-import Faults
 import Foundation
-import Links
-import SansIO
+import StarlingCluster
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingFaults
 import StarlingLab
+import StarlingSansIO
+import StarlingVirtualNetwork
 
 package struct ChaosCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

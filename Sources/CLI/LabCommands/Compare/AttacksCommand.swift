@@ -1,9 +1,9 @@
 import ArgumentParser
-import CommandSupport
 import Dispatch
 import Foundation
-import Primitives
-import Swarm
+import StarlingCommandSupport
+import StarlingModels
+import StarlingPrimitives
 import Synchronization
 
 struct AttacksCommand: ParsableCommand {

@@ -1,11 +1,10 @@
 import ArgumentParser
-import ClusterCommands
-import CommandSupport
 import Foundation
-import Primitives
-import Scenarios
-import Simulator
+import StarlingCommandSupport
 import StarlingLab
+import StarlingPrimitives
+import StarlingScenarios
+import StarlingSimulator
 
 struct BudgetsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

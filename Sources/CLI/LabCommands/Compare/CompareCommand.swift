@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
+import StarlingCommandSupport
+import StarlingFiles
 
 package struct CompareCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 import ArgumentParser
-import CommandSupport
-import Links
-import Primitives
-import Swarm
+import StarlingCommandSupport
+import StarlingModels
+import StarlingPrimitives
+import StarlingVirtualNetwork
 
 struct PropagationCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,6 @@
-import Links
-import Scenarios
-import Swarm
+import StarlingModels
+import StarlingScenarios
+import StarlingVirtualNetwork
 
 /// The results as a self-contained web page: a table, and for each policy and limit the share of nodes over time.
 struct PropagationPage {

@@ -1,5 +1,5 @@
-import Links
-import Swarm
+import StarlingModels
+import StarlingVirtualNetwork
 
 /// The results of one policy, or of one variant of it. Times are in milliseconds.
 struct PropagationRow: Codable {

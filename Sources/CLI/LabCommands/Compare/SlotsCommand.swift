@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
 import Dispatch
 import Foundation
-import Links
-import Primitives
-import Swarm
+import StarlingCommandSupport
+import StarlingModels
+import StarlingPrimitives
+import StarlingVirtualNetwork
 import Synchronization
 
 struct SlotsCommand: ParsableCommand {

@@ -1,8 +1,8 @@
 import ArgumentParser
-import DevP2P
-import EthNode
-import NodeCore
-import Storage
+import StarlingDevP2P
+import StarlingEthNode
+import StarlingNodeCore
+import StarlingStorage
 
 /// An invariant that `replay --check` tests at each step, from the events of a single node.
 enum ReplayCheck: String, CaseIterable, ExpressibleByArgument {

@@ -1,16 +1,16 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Consensus
-import DevP2P
-import EthCrypto
-import Files
 import Foundation
-import Networks
-import NodeCommands
-import NodeCore
-import Primitives
-import Recording
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingFiles
+import StarlingGenesis
+import StarlingNodeCommands
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRecording
 
 package struct ReplayCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

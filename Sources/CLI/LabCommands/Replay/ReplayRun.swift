@@ -1,14 +1,14 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
 import Logging
-import NodeCommands
-import NodeCore
-import Primitives
-import Recording
-import SansIO
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingNodeCommands
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRecording
 import StarlingRuntime
+import StarlingSansIO
 
 /// A replay with its log, its trace and its checks. Nothing is buffered, because any step may end the process.
 struct ReplayRun {

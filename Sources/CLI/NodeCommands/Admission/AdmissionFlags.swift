@@ -1,14 +1,14 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import EthCrypto
-import EthNode
-import Execution
 import Foundation
-import Networks
-import NodeRecord
-import Primitives
 import StarlingAdmission
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingGenesis
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// The options of `starling node` for permissioned networks (docs/guides/permissioning.md).
 struct AdmissionFlags: ParsableArguments {

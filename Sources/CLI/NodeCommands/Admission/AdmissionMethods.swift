@@ -1,8 +1,8 @@
 import Foundation
-import NodeCore
-import NodeRecord
 import StarlingAdmission
 import StarlingJSONRPC
+import StarlingNodeCore
+import StarlingNodeRecord
 import StarlingRuntime
 
 /// The JSON-RPC methods that change admission. The `perm` methods have the parameters, results and errors of Besu's.

@@ -1,6 +1,6 @@
-import CommandSupport
-import NodeRecord
-import Primitives
+import StarlingCommandSupport
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// An entry of an allowlist: a node or a sender account.
 protocol AllowlistEntry: Hashable, Sendable, CustomStringConvertible {

@@ -1,9 +1,9 @@
-import CommandSupport
-import Files
 import Foundation
-import NodeRecord
-import Primitives
+import StarlingCommandSupport
+import StarlingFiles
 import StarlingJSONRPC
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// The file of an allowlist: one entry per line, a JSON array of them, or Besu's permissions file (TOML).
 struct AllowlistFile<Entry: AllowlistEntry>: Sendable {

@@ -1,7 +1,7 @@
-import CommandSupport
-import Files
 import Foundation
 import Logging
+import StarlingCommandSupport
+import StarlingFiles
 
 /// Keeps a running node's allowlist in step with its file, which the operator or the `perm` methods may change.
 actor AllowlistWatch<Entry: AllowlistEntry> {

@@ -1,8 +1,8 @@
-import EthNode
 import Logging
-import NodeRecord
-import Primitives
 import StarlingAdmission
+import StarlingEthNode
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
 
 /// The allowlists of a running node. Each is nil without its option.

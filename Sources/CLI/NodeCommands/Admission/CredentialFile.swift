@@ -1,8 +1,8 @@
-import CommandSupport
-import Files
 import Foundation
-import Primitives
 package import StarlingAdmission
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingPrimitives
 
 /// A credential or a revocation in a file, as one line of hexadecimal digits.
 package enum CredentialFile {

@@ -1,5 +1,5 @@
-import Files
 import Foundation
+import StarlingFiles
 
 /// Rewrites a text file that belongs to the operator.
 enum EditedFile {

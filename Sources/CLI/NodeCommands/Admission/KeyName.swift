@@ -1,8 +1,8 @@
 import ArgumentParser
-import CommandSupport
-import EthCrypto
-import NodeRecord
-package import Primitives
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingNodeRecord
+package import StarlingPrimitives
 
 /// Parses the ways in which users name a key.
 package enum KeyName {

@@ -1,8 +1,8 @@
-import CommandSupport
-import Files
 import Foundation
-import Primitives
 import StarlingArchives
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingPrimitives
 
 /// A backup's checksum file, `chain/SHA256SUMS`, in the format of `sha256sum`. Backups of earlier releases have none.
 struct BackupChecksums {

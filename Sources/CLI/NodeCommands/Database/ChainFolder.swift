@@ -1,9 +1,9 @@
-import CommandSupport
-import Files
 import Foundation
-package import KeyValue
-package import RocksStore
-import Storage
+import StarlingCommandSupport
+import StarlingFiles
+package import StarlingKeyValue
+package import StarlingRocksStore
+import StarlingStorage
 
 /// The directory of a node's chain database, which an earlier release may have written.
 ///
@@ -21,7 +21,7 @@ package struct ChainFolder {
 
     package init(
         path: String, columns: [Column], options: RocksOptions = RocksOptions(), say: @escaping (String) -> Void,
-        warn: @escaping (String) -> Void = CommandSupport.warn
+        warn: @escaping (String) -> Void = StarlingCommandSupport.warn
     ) {
         self.path = path
         self.columns = columns

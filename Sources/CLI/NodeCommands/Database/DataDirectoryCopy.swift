@@ -1,13 +1,13 @@
-import CommandSupport
-import EthCrypto
-import EthNode
-import EthService
-import Files
 import Foundation
-import KeyValue
-import Primitives
-import RocksStore
-import Storage
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthRuntime
+import StarlingFiles
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
+import StarlingStorage
 
 /// Copies a data directory, whose node may be running, for a backup or a restore.
 struct DataDirectoryCopy {

@@ -1,6 +1,6 @@
-import CommandSupport
-import KeyValue
-import RocksStore
+import StarlingCommandSupport
+import StarlingKeyValue
+import StarlingRocksStore
 
 extension DatabaseCheck {
     /// Receives the completed share and the current table, and returns whether to continue.

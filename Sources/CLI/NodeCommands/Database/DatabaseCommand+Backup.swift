@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
+import StarlingCommandSupport
+import StarlingFiles
 import StarlingRuntime
 
 extension DatabaseCommand {

@@ -1,15 +1,14 @@
 import ArgumentParser
-import BlockFiles
-import Chain
-import CommandSupport
-import Files
 import Foundation
-import Primitives
-import RLP
 import StarlingArchives
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingFiles
 import StarlingHistory
+import StarlingPrimitives
+import StarlingRLP
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 extension DatabaseCommand {
     struct Export: ParsableCommand {

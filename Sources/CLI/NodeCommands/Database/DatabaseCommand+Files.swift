@@ -1,16 +1,16 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Consensus
-import EthService
-import Files
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import RocksStore
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingEthRuntime
+import StarlingFiles
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 extension DatabaseCommand {
     struct Stats: ParsableCommand {

@@ -1,16 +1,16 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Consensus
-import Execution
-import Files
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingExecution
+import StarlingFiles
+import StarlingGenesis
 import StarlingHistory
-import Storage
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 extension DatabaseCommand {
     struct Import: AsyncParsableCommand {

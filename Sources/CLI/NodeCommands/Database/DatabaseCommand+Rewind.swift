@@ -1,11 +1,11 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Consensus
-import EthService
-import Files
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingEthRuntime
+import StarlingFiles
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 extension DatabaseCommand {
     struct Rewind: ParsableCommand {

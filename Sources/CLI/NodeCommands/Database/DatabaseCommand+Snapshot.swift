@@ -1,11 +1,11 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Files
-import Primitives
+import StarlingArchives
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingPrimitives
 import StarlingRuntime
-import StarlingSnapshots
-import Storage
+import StarlingStorage
 
 extension DatabaseCommand {
     struct ExportState: ParsableCommand {

@@ -1,15 +1,15 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Consensus
-import Files
 import Foundation
-import KeyValue
-import Networks
-import Primitives
-import RocksStore
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingFiles
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 extension DatabaseCommand {
     struct Verify: ParsableCommand {

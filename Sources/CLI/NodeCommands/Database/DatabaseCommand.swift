@@ -1,17 +1,17 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import EthNode
-import Execution
-import Files
 import Foundation
-package import KeyValue
-import Networks
-import NodeCore
-import Primitives
-import RocksStore
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEthNode
+import StarlingExecution
+import StarlingFiles
+import StarlingGenesis
+package import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRocksStore
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 package struct DatabaseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

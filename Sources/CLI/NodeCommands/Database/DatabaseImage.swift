@@ -1,9 +1,9 @@
-import CommandSupport
-import Files
 import Foundation
-import Primitives
-import RocksStore
 import StarlingArchives
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingPrimitives
+import StarlingRocksStore
 
 /// A crash-consistent snapshot of a RocksDB database's files. Another process may be writing to the database.
 ///

@@ -1,10 +1,10 @@
-import CommandSupport
-import EthService
-import Files
 import Foundation
-import KeyValue
-import RocksStore
-import Storage
+import StarlingCommandSupport
+import StarlingEthRuntime
+import StarlingFiles
+import StarlingKeyValue
+import StarlingRocksStore
+import StarlingStorage
 
 /// Rebuilds damaged indexes, or truncates a damaged write-ahead log.
 struct DatabaseRepair {

@@ -1,7 +1,7 @@
 import Foundation
-import Networks
-import RocksStore
-import Storage
+import StarlingGenesis
+import StarlingRocksStore
+import StarlingStorage
 
 /// The default data directory, which is used without `--datadir`.
 enum DefaultDirectory {

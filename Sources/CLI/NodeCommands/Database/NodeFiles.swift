@@ -1,10 +1,10 @@
-import CommandSupport
-import EthCrypto
-import EthService
-import Files
 import Foundation
-import Primitives
+import StarlingCommandSupport
+import StarlingEthCrypto
 import StarlingEthRPC
+import StarlingEthRuntime
+import StarlingFiles
+import StarlingPrimitives
 
 /// Checks a data directory's files outside the database: the node key, the transaction journal and the signed heights.
 ///

@@ -1,11 +1,11 @@
-import Chain
-import CommandSupport
-import Execution
-import Files
-import KeyValue
-import Networks
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingExecution
+import StarlingFiles
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// A file with the state after a block, as `geth dump` writes it.
 struct StateFile {

@@ -1,5 +1,5 @@
 package import ArgumentParser
-package import CommandSupport
+package import StarlingCommandSupport
 
 /// Rejects the options of anvil, Hardhat and Ganache that `dev` lacks, with a reason or an alternative.
 package enum AnvilFlags {

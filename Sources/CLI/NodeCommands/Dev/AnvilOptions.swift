@@ -1,7 +1,7 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Primitives
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingPrimitives
 
 /// The options with which test frameworks launch anvil.
 struct AnvilOptions: ParsableArguments {

@@ -1,8 +1,8 @@
 import ArgumentParser
-import Chain
-import CommandSupport
 import Foundation
-import Networks
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingGenesis
 
 /// The `dev` command: a single-node development chain for testing contracts.
 package struct DevCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-import Networks
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingGenesis
+import StarlingPrimitives
 
 /// The text that `starling dev` prints when it is ready. Scripts wait for its first line.
 struct DevIntroduction {

@@ -1,22 +1,22 @@
-import Applications
-import Chain
-import CommandSupport
-import EthCrypto
-import EthNode
-import Execution
-import Files
 import Foundation
-import KeyValue
 import Logging
-import Networks
-import NodeCore
-import NodeRPC
-import Primitives
+import StarlingApplications
+import StarlingBlocks
+import StarlingCommandSupport
 import StarlingDevChain
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingEthRPC
+import StarlingExecution
+import StarlingFiles
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 /// A development chain, from start to stop.
 struct DevRun {

@@ -1,12 +1,12 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Consensus
-import Execution
 import Foundation
-import Networks
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingExecution
+import StarlingGenesis
 import StarlingHistory
-import Storage
+import StarlingStorage
 
 extension HistoryCommand {
     struct Fetch: AsyncParsableCommand {

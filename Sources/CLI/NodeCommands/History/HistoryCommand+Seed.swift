@@ -1,9 +1,9 @@
 import ArgumentParser
-import CommandSupport
-import Primitives
 import StarlingBitTorrent
+import StarlingCommandSupport
 import StarlingHistory
-import Storage
+import StarlingPrimitives
+import StarlingStorage
 
 extension HistoryCommand {
     struct Seed: AsyncParsableCommand {

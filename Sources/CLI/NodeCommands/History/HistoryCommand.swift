@@ -1,11 +1,11 @@
 import ArgumentParser
-import CommandSupport
-import Execution
-import Networks
-import RocksStore
 import StarlingBitTorrent
+import StarlingCommandSupport
+import StarlingExecution
+import StarlingGenesis
 import StarlingHistory
-import Storage
+import StarlingRocksStore
+import StarlingStorage
 
 package struct HistoryCommand: AsyncParsableCommand {
     /// An open database with a running BitTorrent node.

@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
+import StarlingCommandSupport
 import StarlingHistory
-import Storage
+import StarlingStorage
 
 /// The options of `history seed` and `node --history-seed` that decide what is exported.
 struct HistoryExportFlags: ParsableArguments {

@@ -1,6 +1,6 @@
-import CommandSupport
-import Files
 import Logging
+import StarlingCommandSupport
+import StarlingFiles
 import StarlingHistory
 import Synchronization
 

@@ -1,11 +1,11 @@
 import ArgumentParser
-import CommandSupport
-import Networks
-import Primitives
-import RocksStore
+import StarlingCommandSupport
+import StarlingGenesis
 import StarlingHistory
+import StarlingPrimitives
+import StarlingRocksStore
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 /// An open database with the files, directories and mirrors to import into it.
 struct ImportSession: Sendable {

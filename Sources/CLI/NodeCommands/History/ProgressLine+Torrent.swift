@@ -1,7 +1,7 @@
-import CommandSupport
 import Foundation
-import Primitives
 package import StarlingBitTorrent
+import StarlingCommandSupport
+import StarlingPrimitives
 
 extension ProgressLine {
     /// Shows a torrent's status as a progress bar on a terminal, and otherwise as a line every ten seconds.

@@ -1,10 +1,10 @@
 package import ArgumentParser
-import CommandSupport
 import Foundation
-import NodeCore
-package import Primitives
 import StarlingAdmission
 package import StarlingBitTorrent
+import StarlingCommandSupport
+import StarlingNodeCore
+package import StarlingPrimitives
 
 /// The options of BitTorrent and its DHT, for `starling node` and the commands that share content.
 package struct TorrentFlags: ParsableArguments {

@@ -1,8 +1,8 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
 import StarlingBitTorrent
+import StarlingCommandSupport
+import StarlingFiles
 import StarlingRuntime
 
 extension TorrentNode {

@@ -1,6 +1,6 @@
 import Foundation
 import Logging
-import SansIO
+import StarlingSansIO
 
 /// A swift-log handler that writes each message as one line to a `LogOutput`.
 struct LineLog: LogHandler {

@@ -1,8 +1,8 @@
 import ArgumentParser
-import CommandSupport
 import Foundation
 import Logging
-import Primitives
+import StarlingCommandSupport
+import StarlingPrimitives
 
 /// The format of the log.
 package enum LogFormat: String, CaseIterable, ExpressibleByArgument {

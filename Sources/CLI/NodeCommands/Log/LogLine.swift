@@ -1,5 +1,5 @@
-import DevP2P
 import Logging
+import StarlingDevP2P
 
 /// The message for an event. Its text is created only if it is written.
 struct LogLine {

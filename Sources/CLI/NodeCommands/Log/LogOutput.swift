@@ -1,6 +1,6 @@
-import Files
 import Logging
-package import SansIO
+import StarlingFiles
+package import StarlingSansIO
 import Synchronization
 
 /// The output of a log. If the reader is gone or doesn't read, or the device is full, lines are dropped and counted;

@@ -1,6 +1,6 @@
-import EthNode
 import Logging
-import NodeCore
+import StarlingEthNode
+import StarlingNodeCore
 
 /// A module of the node that can have its own log level, which `debug_vmodule` sets as in go-ethereum.
 enum LogPart: String, CaseIterable {

@@ -1,7 +1,7 @@
-import DevP2P
 import Logging
-import Primitives
-import Storage
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingStorage
 
 /// The block and the peer that a line is about. The message abbreviates them; the JSON format also has them as fields.
 struct LogSubject: Sendable {

@@ -1,7 +1,7 @@
-import EthCrypto
-import Gossip
 import Logging
-import Primitives
+import StarlingEthCrypto
+import StarlingGossip
+import StarlingPrimitives
 
 extension Logger {
     /// Logs each local transaction that was dropped or replaced. No rate limit applies: its sender relies on the node.

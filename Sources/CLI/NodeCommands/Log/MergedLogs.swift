@@ -1,5 +1,5 @@
-import CommandSupport
 import Foundation
+import StarlingCommandSupport
 
 /// The log files of several nodes, read incrementally and interleaved by timestamp.
 package struct MergedLogs {

@@ -1,24 +1,24 @@
-import Chain
-import CommandSupport
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import Files
 import Foundation
-import Gossip
-import KeyValue
 package import Logging
-import Networks
-package import NodeCore
-import PeerBook
-import Primitives
-import Reach
-package import SansIO
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingFiles
+import StarlingGenesis
+import StarlingGossip
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNAT
+package import StarlingNodeCore
+import StarlingPeerBook
+import StarlingPrimitives
 package import StarlingRuntime
-import Storage
-import Sync
+package import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 import Synchronization
 
 /// The log of a node on standard error, with one line per event.

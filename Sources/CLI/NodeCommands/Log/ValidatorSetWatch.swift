@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthNode
-import KeyValue
 import Logging
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// Logs changes of the validator set, for any consensus whose rules list their block producers.
 struct ValidatorSetWatch {

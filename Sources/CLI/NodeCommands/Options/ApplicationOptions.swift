@@ -1,12 +1,12 @@
-import Applications
 import ArgumentParser
-import Chain
-import CommandSupport
-import EthService
-import Execution
-import Networks
-import Primitives
+import StarlingApplications
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEthRuntime
+import StarlingExecution
+import StarlingGenesis
 import StarlingPlugins
+import StarlingPrimitives
 
 /// The `--application` option, for applications that run as external plugins (docs/guides/applications.md).
 package struct ApplicationOptions: ParsableArguments {

@@ -1,12 +1,12 @@
-import Applications
 package import ArgumentParser
-package import Chain
-package import CommandSupport
-import EthNode
-import Execution
-package import Networks
-import RocksStore
-import Storage
+import StarlingApplications
+package import StarlingBlocks
+package import StarlingCommandSupport
+import StarlingEthNode
+import StarlingExecution
+package import StarlingGenesis
+import StarlingRocksStore
+import StarlingStorage
 
 extension Fork {
     /// The help of `--fork`.

@@ -1,8 +1,8 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
-import RocksStore
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingRocksStore
 
 /// The memory and file descriptors of a node's database.
 struct CacheOptions: ParsableArguments {

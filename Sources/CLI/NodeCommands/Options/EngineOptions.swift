@@ -1,13 +1,13 @@
 import ArgumentParser
-package import CommandSupport
-import EthNode
-import Files
 import Foundation
 import Logging
-import NodeRPC
+package import StarlingCommandSupport
+import StarlingEthNode
 import StarlingEthRPC
+import StarlingFiles
 import StarlingHTTP
 package import StarlingJSONRPC
+import StarlingNodeRPC
 
 /// The options of the Engine API, through which a consensus client drives the chain. go-ethereum's names work too.
 struct EngineOptions: ParsableArguments {

@@ -1,7 +1,7 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import Networks
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingGenesis
 
 /// Options that override the activation times of hard forks, named as in go-ethereum.
 struct ForkOptions: ParsableArguments {

@@ -1,10 +1,10 @@
 package import ArgumentParser
-package import Chain
-import CommandSupport
-import Files
-package import Networks
-import Primitives
-import SansIO
+package import StarlingBlocks
+import StarlingCommandSupport
+import StarlingFiles
+package import StarlingGenesis
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The options for a new chain's genesis, which `cluster`, `dev` and `genesis new` share.
 package struct GenesisOptions: ParsableArguments {

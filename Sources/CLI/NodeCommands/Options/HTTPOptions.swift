@@ -1,8 +1,8 @@
 package import ArgumentParser
-import CommandSupport
 import Foundation
-import NodeRPC
+import StarlingCommandSupport
 import StarlingJSONRPC
+import StarlingNodeRPC
 
 package struct HTTPOptions: ParsableArguments {
     @Flag("http", hasInverse: true, help: "Serve JSON-RPC over HTTP. IPC is always served.")

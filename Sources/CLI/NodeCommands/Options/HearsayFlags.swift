@@ -1,8 +1,8 @@
 import ArgumentParser
-import CommandSupport
-import Networks
-import NodeCore
-import NodeLists
+import StarlingCommandSupport
+import StarlingGenesis
+import StarlingNodeCore
+import StarlingNodeLists
 
 /// The options of `starling node` for peer discovery through DNS node lists (EIP-1459) and multicast DNS.
 struct HearsayFlags: ParsableArguments {

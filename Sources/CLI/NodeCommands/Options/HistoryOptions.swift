@@ -1,8 +1,8 @@
 import ArgumentParser
-import CommandSupport
-import KeyValue
-import Storage
-import Sync
+import StarlingCommandSupport
+import StarlingKeyValue
+import StarlingStorage
+import StarlingSync
 
 package struct HistoryOptions: ParsableArguments {
     package static let minBlocks: UInt64 = SyncPlan.minHistory

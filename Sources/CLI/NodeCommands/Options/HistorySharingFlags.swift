@@ -1,5 +1,5 @@
 import ArgumentParser
-import CommandSupport
+import StarlingCommandSupport
 import StarlingHistory
 
 /// The options of `starling node` for history over BitTorrent (docs/guides/history.md).

@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
-import Discovery
-import NodeCore
+import StarlingCommandSupport
+import StarlingDiscovery
+import StarlingNodeCore
 
 struct PeerOptions: ParsableArguments {
     @Option(

@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
-import Gossip
-import Primitives
+import StarlingCommandSupport
+import StarlingGossip
+import StarlingPrimitives
 
 /// The options of the transaction pool, named as in go-ethereum.
 struct PoolOptions: ParsableArguments {

@@ -1,8 +1,8 @@
 package import ArgumentParser
-import CommandSupport
-import Consensus
-import EthService
-import Execution
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingEthRuntime
+import StarlingExecution
 import StarlingPlugins
 
 /// The options for external execution and consensus plugins (docs/guides/plugins.md).

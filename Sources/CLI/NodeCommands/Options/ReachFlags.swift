@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
-import DevP2P
 import Foundation
-import NodeCore
-import Primitives
-import Reach
+import StarlingCommandSupport
+import StarlingDevP2P
+import StarlingNAT
+import StarlingNodeCore
+import StarlingPrimitives
 import StarlingRuntime
 
 /// The options of `starling node` for NAT traversal and proxies (docs/guides/nat.md).

@@ -1,10 +1,10 @@
 package import ArgumentParser
-import CommandSupport
-import EthCrypto
-import Files
 import Foundation
 import Logging
-import Recording
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingFiles
+import StarlingRecording
 
 /// The options of `starling node` for recording its inputs (docs/guides/replay.md).
 package struct RecordingOptions: ParsableArguments {

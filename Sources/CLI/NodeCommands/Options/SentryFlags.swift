@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
-import NodeCore
-import Primitives
+import StarlingCommandSupport
+import StarlingNodeCore
+import StarlingPrimitives
 import StarlingRuntime
 
 /// The options of `starling node` that hide a validator behind sentry nodes (docs/guides/sentries.md).

@@ -1,9 +1,9 @@
 package import ArgumentParser
-import CommandSupport
 import Foundation
-import SansIO
+import StarlingCommandSupport
 import StarlingJSONRPC
 import StarlingRuntime
+import StarlingSansIO
 
 /// The `--rpc.evmtimeout` option of `node` and `dev`.
 struct EVMTimeoutOption: ParsableArguments {

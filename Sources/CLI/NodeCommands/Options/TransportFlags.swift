@@ -1,7 +1,7 @@
 package import ArgumentParser
-import CommandSupport
-import DevP2P
-import NodeCore
+import StarlingCommandSupport
+import StarlingDevP2P
+import StarlingNodeCore
 
 /// The options of `starling node` for transports besides TCP (docs/guides/transports.md).
 package struct TransportFlags: ParsableArguments {

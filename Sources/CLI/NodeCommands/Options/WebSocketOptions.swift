@@ -1,5 +1,5 @@
 import ArgumentParser
-import CommandSupport
+import StarlingCommandSupport
 
 /// go-ethereum's options for a separate WebSocket port. The JSON-RPC port serves WebSocket without them.
 package struct WebSocketOptions: ParsableArguments {

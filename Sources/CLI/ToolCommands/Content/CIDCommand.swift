@@ -1,9 +1,9 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
-import Primitives
 import StarlingArchives
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingPrimitives
 import StarlingRuntime
 
 package struct CIDCommand: ParsableCommand {

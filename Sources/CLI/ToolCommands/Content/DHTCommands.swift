@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
-import EthCrypto
-import Files
-import NodeCommands
-import Primitives
 import StarlingBitTorrent
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingFiles
+import StarlingNodeCommands
+import StarlingPrimitives
 
 package struct DHTCommands: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

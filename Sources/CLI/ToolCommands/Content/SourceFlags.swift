@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
-import NodeCommands
 import StarlingBitTorrent
+import StarlingCommandSupport
+import StarlingNodeCommands
 
 /// The options that name a torrent's peers, mirrors and trackers.
 struct SourceFlags: ParsableArguments {

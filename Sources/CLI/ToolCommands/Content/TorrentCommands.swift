@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
-import NodeCommands
-import Primitives
 import StarlingBitTorrent
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingNodeCommands
+import StarlingPrimitives
 import Synchronization
 
 package struct TorrentCommands: ParsableCommand {

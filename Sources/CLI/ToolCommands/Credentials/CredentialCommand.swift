@@ -1,11 +1,11 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import EthCrypto
-import NodeCommands
-import Primitives
-import SansIO
 import StarlingAdmission
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingNodeCommands
+import StarlingPrimitives
+import StarlingSansIO
 
 package struct CredentialCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

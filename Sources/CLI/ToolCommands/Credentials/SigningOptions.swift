@@ -1,10 +1,10 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import EthCrypto
-import NodeCommands
-import Primitives
 import StarlingAdmission
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingNodeCommands
+import StarlingPrimitives
 
 /// The arguments of the `credential` subcommands that sign something about a key.
 struct SigningOptions: ParsableArguments {

@@ -1,11 +1,11 @@
-import Applications
 import ArgumentParser
-import Chain
-import CommandSupport
-import Execution
-import Networks
-import NodeCommands
-import Primitives
+import StarlingApplications
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingExecution
+import StarlingGenesis
+import StarlingNodeCommands
+import StarlingPrimitives
 
 package struct GenesisCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,16 +1,16 @@
-import Applications
 import ArgumentParser
-import Chain
-import Cluster
-import CommandSupport
-import Consensus
-import EthCrypto
-import Execution
-import Files
 import Foundation
-import Networks
-import NodeCommands
-import Primitives
+import StarlingApplications
+import StarlingBlocks
+import StarlingCluster
+import StarlingCommandSupport
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingFiles
+import StarlingGenesis
+import StarlingNodeCommands
+import StarlingPrimitives
 
 extension GenesisCommand {
     struct New: ParsableCommand {

@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
-import Primitives
 import StarlingAssets
-import Trials
+import StarlingCommandSupport
+import StarlingFiles
+import StarlingFuzzer
+import StarlingPrimitives
 
 package struct NewCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -93,7 +93,7 @@ package struct NewCommand: ParsableCommand {
         let files = FileManager.default
         let built = [("release", "release"), ("quick", "quick/debug"), ("debug", "debug")].filter {
             files.fileExists(atPath: "\(source)/Tools/swiftpm")
-                && files.fileExists(atPath: "\(source)/.build/\($0.1)/Modules/Commands.swiftmodule")
+                && files.fileExists(atPath: "\(source)/.build/\($0.1)/Modules/StarlingCommands.swiftmodule")
         }.map(\.0)
         let testable = built.first { $0 != "release" }
         func swift(_ profile: String?) -> String {

@@ -1,9 +1,9 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import NodeRecord
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
 
 package struct ENRCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

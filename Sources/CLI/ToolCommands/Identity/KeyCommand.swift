@@ -1,8 +1,8 @@
 import ArgumentParser
-import CommandSupport
-import EthCrypto
 import Foundation
-import Primitives
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingPrimitives
 
 package struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

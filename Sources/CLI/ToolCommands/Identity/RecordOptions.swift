@@ -1,9 +1,9 @@
 import ArgumentParser
-import CommandSupport
-import EthCrypto
-import NodeCommands
-import NodeRecord
-import Primitives
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingNodeCommands
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// The options for the endpoint in an ENR that `enr new` or `key to-enr` signs.
 struct RecordOptions: ParsableArguments {

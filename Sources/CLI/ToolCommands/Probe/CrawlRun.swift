@@ -1,14 +1,14 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import DevP2P
-import Discovery
-import EthCrypto
-import Files
 import Foundation
-import NodeNIO
-import NodeRecord
-import Primitives
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingEthRuntime
+import StarlingFiles
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
 
 /// A crawl with its progress on standard error, and its result in a file.

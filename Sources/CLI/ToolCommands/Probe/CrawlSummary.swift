@@ -1,6 +1,6 @@
-import CommandSupport
 import Foundation
-import Primitives
+import StarlingCommandSupport
+import StarlingPrimitives
 
 /// An SVG summary of a crawl, with bar charts of clients, fork IDs, latencies and address families.
 struct CrawlSummary {

@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
-import EthCrypto
-import Files
 import Foundation
-import NodeLists
-import NodeRecord
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingFiles
+import StarlingNodeLists
+import StarlingNodeRecord
 
 package struct DNSCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

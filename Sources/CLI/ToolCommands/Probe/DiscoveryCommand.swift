@@ -1,12 +1,12 @@
 import ArgumentParser
-import CommandSupport
-import Discovery
-import EthCrypto
-import Files
-import NodeCommands
-import NodeCore
-import NodeRecord
-import Primitives
+import StarlingCommandSupport
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingFiles
+import StarlingNodeCommands
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
 
 package struct DiscV4Command: AsyncParsableCommand {

@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
-import Discovery
-import EthCrypto
-import Files
-import NodeRecord
-import Primitives
+import StarlingCommandSupport
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingFiles
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
 
 /// Nodes that only take part in discovery, for `starling discv5 listen`.

@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
-import NodeLists
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingCommandSupport
+import StarlingNodeLists
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
+import StarlingSansIO
 
 /// Reads whole node lists from DNS, many entries at once, with progress.
 struct NodeListReader {

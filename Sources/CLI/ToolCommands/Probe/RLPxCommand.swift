@@ -1,12 +1,12 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import DevP2P
-import EthCrypto
-import EthWire
-import NodeNIO
-import NodeRecord
-import Primitives
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthRuntime
+import StarlingEthWire
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
 
 package struct RLPxCommand: AsyncParsableCommand {

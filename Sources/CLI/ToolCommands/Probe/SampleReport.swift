@@ -1,16 +1,16 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import DevP2P
-import EthWire
-import Execution
 import Foundation
-import Networks
-import NodeNIO
-import NodeRecord
-import Primitives
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingDevP2P
+import StarlingEthRuntime
+import StarlingEthWire
+import StarlingExecution
+import StarlingGenesis
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
-import Sync
+import StarlingSync
 
 extension PeerSample: ProbeSession {}
 

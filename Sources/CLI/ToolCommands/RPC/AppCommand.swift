@@ -1,11 +1,11 @@
-import Applications
 import ArgumentParser
-import Chain
-import CommandSupport
-import EthCrypto
 import Foundation
-import Primitives
+import StarlingApplications
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEthCrypto
 import StarlingJSONRPC
+import StarlingPrimitives
 
 package struct AppCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,9 +1,9 @@
 import ArgumentParser
-import CommandSupport
 import Foundation
-import PeerBook
+import StarlingCommandSupport
 import StarlingJSONRPC
 import StarlingMonitoring
+import StarlingPeerBook
 
 package struct PeersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,6 @@
 import ArgumentParser
-import CommandSupport
 import Foundation
+import StarlingCommandSupport
 import StarlingJSONRPC
 import StarlingMonitoring
 

@@ -1,10 +1,10 @@
 import ArgumentParser
-import CommandSupport
-import Files
 import Foundation
-import NodeCommands
+import StarlingCommandSupport
 import StarlingEngineAPI
+import StarlingFiles
 import StarlingJSONRPC
+import StarlingNodeCommands
 
 package struct TokenCommand: ParsableCommand {
     static let configuration: CommandConfiguration = .init(

@@ -1,7 +1,7 @@
 import ArgumentParser
-import CommandSupport
-import Primitives
+import StarlingCommandSupport
 import StarlingJSONRPC
+import StarlingPrimitives
 
 package struct TransactionCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

@@ -1,15 +1,15 @@
 import ArgumentParser
-import Chain
-import CommandSupport
-import EthNode
-import EthService
-import Files
 import Foundation
-import KeyValue
-import NodeCommands
-import RocksStore
+import StarlingBlocks
+import StarlingCommandSupport
+import StarlingEthNode
+import StarlingEthRuntime
+import StarlingFiles
 import StarlingJSONRPC
-import Storage
+import StarlingKeyValue
+import StarlingNodeCommands
+import StarlingRocksStore
+import StarlingStorage
 
 extension ValidatorsCommand {
     struct Resume: AsyncParsableCommand {

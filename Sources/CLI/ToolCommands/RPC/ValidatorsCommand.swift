@@ -1,9 +1,9 @@
 import ArgumentParser
-import CommandSupport
-import EthCrypto
-import Files
-import Primitives
+import StarlingCommandSupport
+import StarlingEthCrypto
+import StarlingFiles
 import StarlingJSONRPC
+import StarlingPrimitives
 
 package struct ValidatorsCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

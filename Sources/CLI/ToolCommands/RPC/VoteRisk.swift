@@ -1,6 +1,6 @@
-import Chain
-import EthCrypto
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// A warning that a change of the validators would leave too few of them running, or none to spare.
 struct VoteRisk {

@@ -1,5 +1,5 @@
-import Primitives
 import StarlingJSONRPC
+import StarlingPrimitives
 
 // On-chain votes and validators. Other clients, or nodes without `eth`, serve only a part of this data.
 extension VotingAPI {

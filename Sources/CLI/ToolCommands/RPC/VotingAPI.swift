@@ -1,5 +1,5 @@
 import ArgumentParser
-import CommandSupport
+import StarlingCommandSupport
 import StarlingJSONRPC
 
 /// The JSON-RPC methods with which a consensus lists its validators and takes votes.

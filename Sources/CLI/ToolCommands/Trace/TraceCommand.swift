@@ -1,10 +1,10 @@
 package import ArgumentParser
-import Cluster
-import CommandSupport
-import Files
 import Foundation
-import Primitives
+import StarlingCluster
+import StarlingCommandSupport
+import StarlingFiles
 import StarlingJSONRPC
+import StarlingPrimitives
 import StarlingRuntime
 
 package struct TraceCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
-import CommandSupport
 import Foundation
-import Primitives
+import StarlingCommandSupport
 import StarlingJSONRPC
+import StarlingPrimitives
 
 /// Formats a trace, and records the route of a followed transaction or block.
 struct TracePrinter {

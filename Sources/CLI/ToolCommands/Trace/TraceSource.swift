@@ -1,6 +1,6 @@
 import ArgumentParser
-import CommandSupport
 import Foundation
+import StarlingCommandSupport
 import StarlingJSONRPC
 
 /// One node's trace. It resumes when the node responds again, for example after a restart.

@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// A blob with its claimed KZG commitment.
 package struct CommittedBlob: Sendable {

@@ -1,4 +1,4 @@
-import Chain
+import StarlingBlocks
 
 /// A fork's dynamic gas costs. The constant costs are in `InstructionSet`.
 struct Costs {

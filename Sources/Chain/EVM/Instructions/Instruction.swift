@@ -1,4 +1,4 @@
-import Chain
+import StarlingBlocks
 
 /// An opcode's stack requirements and constant gas cost, packed into eight bytes.
 struct Instruction {

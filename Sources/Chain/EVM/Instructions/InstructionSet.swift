@@ -1,4 +1,4 @@
-import Chain
+import StarlingBlocks
 
 /// The opcode table of each fork.
 enum InstructionSet {

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The reason why an instruction aborts.
 enum Stop: Error {

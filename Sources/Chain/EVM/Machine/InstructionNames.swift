@@ -1,4 +1,4 @@
-package import Chain
+package import StarlingBlocks
 
 /// Opcode mnemonics for traces and errors. Errors use go-ethereum's, including the EOF opcodes, which no fork enables.
 package enum InstructionNames {

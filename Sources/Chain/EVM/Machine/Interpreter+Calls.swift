@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 extension Interpreter {
     /// Starts the top-level call or creation.

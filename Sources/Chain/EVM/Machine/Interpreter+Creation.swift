@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-package import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingPrimitives
+import StarlingRLP
 
 extension Interpreter {
     /// CREATE and CREATE2.

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The status and remaining gas of a completed call or creation.
 struct FrameResult {

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Selects at compile time whether the dispatch loop reports each opcode to the tracer.
 protocol TracingMode {

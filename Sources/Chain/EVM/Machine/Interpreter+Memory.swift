@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 extension Interpreter {
     /// Expands the frame's memory to cover a range, and charges for the expansion (Yellow Paper, equations 326 to 329).

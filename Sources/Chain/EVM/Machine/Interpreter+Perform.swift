@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 extension Interpreter {
     /// Executes an opcode that the dispatch loop doesn't inline. Its constant gas is already charged, and the program

@@ -1,6 +1,6 @@
-import Chain
-import EthCrypto
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
 
 extension Interpreter {
     /// Warms an account, and charges for the access if it was cold (EIP-2929).

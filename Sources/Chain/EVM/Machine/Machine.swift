@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// The Ethereum Virtual Machine.
 package struct Machine {

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// A top-level message call or contract creation.
 package struct Message: Sendable {

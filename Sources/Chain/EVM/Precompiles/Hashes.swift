@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// The hash precompiles (Yellow Paper, appendix E).
 enum Hashes {

@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// The modular exponentiation precompile, parameterized by an EIP's pricing and limits.
 ///

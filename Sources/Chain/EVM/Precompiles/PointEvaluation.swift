@@ -1,6 +1,6 @@
-import Chain
-import Curves
-import Primitives
+import StarlingBlocks
+import StarlingCurves
+import StarlingPrimitives
 
 /// The KZG point evaluation precompile: verifies the value of a blob's polynomial at a point (EIP-4844).
 ///

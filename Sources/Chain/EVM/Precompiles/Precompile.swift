@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// A precompiled contract: implemented natively, without code in the state.
 package struct Precompile: Sendable {

@@ -1,6 +1,6 @@
-import Chain
-import EthCrypto
-package import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingPrimitives
 
 /// Stores the outputs of expensive precompiles. An import then reuses what its prefetcher has computed on other threads, and a
 /// repeated call costs one hash.

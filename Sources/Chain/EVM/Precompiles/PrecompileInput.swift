@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// A precompile's input, implicitly right-padded with zeros.
 struct PrecompileInput {

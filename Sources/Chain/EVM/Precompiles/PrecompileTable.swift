@@ -1,5 +1,5 @@
-import Chain
-import Curves
+import StarlingBlocks
+import StarlingCurves
 
 extension Precompile {
     /// One entry for each fork that introduced or changed a precompile. The last applicable entry wins.

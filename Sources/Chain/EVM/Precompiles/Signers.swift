@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// The signature precompiles. An invalid signature yields empty output, not an error.
 enum Signers {

@@ -1,5 +1,5 @@
-import EthCrypto
-package import Primitives
+import StarlingEthCrypto
+package import StarlingPrimitives
 import Synchronization
 
 /// A contract's bytecode with its jump destination analysis, which is made at the first jump. Cache it across transactions.

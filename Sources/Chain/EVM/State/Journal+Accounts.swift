@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 // State access by address, for use before and after a message runs.
 extension Journal {

@@ -1,5 +1,5 @@
-package import Chain
-import Primitives
+package import StarlingBlocks
+import StarlingPrimitives
 
 /// A cache of the accounts and slots that a transaction has accessed, with an undo log.
 ///

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// The journal's storage. It is behind a pointer, because Swift checks exclusivity on each access to a class property.
 struct JournalTables {

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// A storage slot that the transaction has accessed.
 struct Slot {

@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// Provides the state before the transaction. The EVM reads each account and slot once.
 package protocol StateSource: AnyObject {

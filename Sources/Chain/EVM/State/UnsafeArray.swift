@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// A growable array for the interpreter's hot paths, without the bounds, ownership and exclusivity checks of `Array`.
 /// Its owner must call `free`.

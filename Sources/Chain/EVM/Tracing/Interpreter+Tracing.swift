@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 // Tracer callbacks.
 extension Interpreter {

@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// Observes an execution: each call, and optionally each opcode.
 package protocol Tracer: AnyObject {

@@ -1,5 +1,5 @@
-package import Primitives
-import RLP
+package import StarlingPrimitives
+import StarlingRLP
 
 /// The state changes of a block, decoded from its block access list (EIP-7928). Applying them to the parent's state
 /// gives the block's state without execution.

@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 /// Decodes an access list, validating each item as it is read, so that an invalid list is rejected before it uses
 /// memory.

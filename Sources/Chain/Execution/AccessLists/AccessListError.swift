@@ -1,4 +1,4 @@
-package import RLP
+package import StarlingRLP
 
 /// The reason why a block access list is invalid.
 package enum AccessListError: Error, Hashable, Sendable {

@@ -1,7 +1,7 @@
-import Chain
-import EVM
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
+import StarlingRLP
 
 /// Tracks a block's state accesses and gas during execution, from Amsterdam on.
 ///

@@ -1,5 +1,5 @@
-public import Chain
-import Primitives
+public import StarlingBlocks
+import StarlingPrimitives
 
 // Block processing before and after the transactions.
 extension BlockExecutor {

@@ -1,6 +1,6 @@
-public import Chain
-public import Primitives
-import Trie
+public import StarlingBlocks
+public import StarlingPrimitives
+import StarlingTrie
 
 /// The properties of a block that its transactions depend on.
 public struct BlockContext: Hashable, Sendable {

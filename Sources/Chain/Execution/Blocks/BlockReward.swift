@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// An ommer whose author gets a part of the reward.
 package struct Ommer: Hashable, Sendable {

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// The irregular state change of the DAO fork (EIP-779).
 enum DAOFork {

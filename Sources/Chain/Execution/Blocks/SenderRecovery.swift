@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// The transactions of a block, whose senders are recovered on other cores while earlier transactions execute.
 package struct SenderRecovery: Sendable {

@@ -1,6 +1,6 @@
-package import Chain
-package import EVM
-import Primitives
+package import StarlingBlocks
+package import StarlingEVM
+import StarlingPrimitives
 
 /// The calls of one transaction to Hardhat's `console.log`, including those in frames that reverted.
 package struct ConsoleCalls: Sendable {

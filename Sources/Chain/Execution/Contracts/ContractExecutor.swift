@@ -1,7 +1,7 @@
-public import Chain
-import KeyValue
-public import Primitives
-import Storage
+public import StarlingBlocks
+import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingStorage
 
 /// An executor that runs contracts: an EVM, in this process or another one.
 ///

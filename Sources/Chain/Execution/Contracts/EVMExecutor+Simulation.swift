@@ -1,4 +1,4 @@
-package import Chain
+package import StarlingBlocks
 
 extension EVMExecutor {
     /// Like `execute`, but also applies the changes, to simulate a sequence of transactions.

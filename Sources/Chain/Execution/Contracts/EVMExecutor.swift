@@ -1,6 +1,6 @@
-public import Chain
-package import EVM
-public import Primitives
+public import StarlingBlocks
+package import StarlingEVM
+public import StarlingPrimitives
 
 /// Executes transactions with the built-in EVM.
 public struct EVMExecutor: ContractExecutor {

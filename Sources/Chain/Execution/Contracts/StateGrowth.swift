@@ -1,6 +1,6 @@
-import Chain
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
 
 /// A transaction's remaining gas from Amsterdam on, split into execution gas and state gas, which pays for state growth
 /// (EIP-8037).

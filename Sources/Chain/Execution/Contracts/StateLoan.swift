@@ -1,8 +1,8 @@
-import Chain
-import EVM
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEVM
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// Lends a `WorldState` to the EVM. The state is moved in and out, not copied, so that its caches grow in place.
 final class StateLoan: StateSource {

@@ -1,6 +1,6 @@
-import Chain
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
 
 /// A system call: a contract call that the protocol makes outside of any transaction. Its gas is free.
 struct SystemCall {

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// The addresses of the system contracts. They are either in the genesis state or deployed by ordinary transactions.
 package enum SystemContracts {

@@ -1,4 +1,4 @@
-package import Chain
+package import StarlingBlocks
 
 extension RecoveredTransaction {
     /// The highest gas limit that keeps execution within a few seconds without a timer: about one block of a public

@@ -1,5 +1,5 @@
-public import Chain
-public import Primitives
+public import StarlingBlocks
+public import StarlingPrimitives
 
 /// The result of a transaction, as a `ContractExecutor` reports it.
 public struct TransactionResult: Hashable, Sendable {

@@ -1,6 +1,6 @@
-import Chain
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
 
 /// Executes one transaction on the EVM (Yellow Paper, section 6.2): buys the gas, runs the message, refunds the unused
 /// gas, and pays the tip to the block's author.

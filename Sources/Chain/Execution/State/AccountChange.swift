@@ -1,5 +1,5 @@
-import Chain
-public import Primitives
+import StarlingBlocks
+public import StarlingPrimitives
 
 /// The changes of a block or transaction to one account: the last value of each field and slot, as in a block access
 /// list (EIP-7928). Nil fields and absent slots are unchanged.

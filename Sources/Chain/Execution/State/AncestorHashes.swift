@@ -1,6 +1,6 @@
-import KeyValue
-import Primitives
-import Storage
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// The hashes that BLOCKHASH returns on one `WorldState`.
 ///

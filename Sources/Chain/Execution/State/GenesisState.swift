@@ -1,9 +1,9 @@
-package import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-package import Storage
+package import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+package import StarlingStorage
 
 /// The genesis block of a chain, and its state.
 package enum GenesisState {

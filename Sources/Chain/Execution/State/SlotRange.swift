@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import KeyValue
-package import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// Consecutive nonzero slots of an account, including uncommitted changes.
 package struct SlotRange: Sendable {

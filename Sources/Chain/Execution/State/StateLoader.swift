@@ -1,9 +1,9 @@
-package import Chain
-import EthCrypto
-package import KeyValue
-package import Primitives
-package import Storage
-import Trie
+package import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingStorage
+import StarlingTrie
 
 /// Writes a whole state and its tries account by account, and computes the root. Memory use doesn't grow with the
 /// state.

@@ -1,8 +1,8 @@
-package import Chain
-import EthCrypto
-package import KeyValue
-import Primitives
-import Storage
+package import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// Reads the state that a block will need on several threads, so that its sequential execution finds that state in the store's cache.
 ///

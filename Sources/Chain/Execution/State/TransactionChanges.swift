@@ -1,7 +1,7 @@
-import EVM
-import KeyValue
-package import Primitives
-import Storage
+import StarlingEVM
+import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingStorage
 
 /// A transaction's effect on the state. Applying it to the same state again needs neither the EVM nor the store.
 package struct TransactionChanges: Sendable {

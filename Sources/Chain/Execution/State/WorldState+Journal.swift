@@ -1,6 +1,6 @@
-import Chain
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
 
 extension WorldState {
     /// Applies the changes of a transaction that the EVM has executed. They can't be rolled back.

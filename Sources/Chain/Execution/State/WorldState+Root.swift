@@ -1,10 +1,10 @@
-package import Chain
-import EVM
-import EthCrypto
-import KeyValue
-public import Primitives
-import RLP
-public import Storage
+package import StarlingBlocks
+import StarlingEVM
+import StarlingEthCrypto
+import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
+public import StarlingStorage
 
 extension WorldState {
     /// The root of the state with all changes. This ends the current transaction, so its changes can't be rolled back

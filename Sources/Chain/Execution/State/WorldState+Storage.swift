@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import KeyValue
-public import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 extension WorldState {
     /// The value of a slot in an account's storage; zero if it was never set.

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 extension WorldState {
     /// A point in a transaction to which it can be rolled back.

@@ -1,9 +1,9 @@
-public import Chain
-import EVM
-import EthCrypto
-import KeyValue
-public import Primitives
-public import Storage
+public import StarlingBlocks
+import StarlingEVM
+import StarlingEthCrypto
+import StarlingKeyValue
+public import StarlingPrimitives
+public import StarlingStorage
 
 /// The state after a block, with uncommitted changes on top.
 ///

@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// The addresses of the precompiled contracts. Calling one costs gas for its computation, so it isn't a simple
 /// transfer.

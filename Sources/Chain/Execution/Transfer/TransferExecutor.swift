@@ -1,5 +1,5 @@
-public import Chain
-import Primitives
+public import StarlingBlocks
+import StarlingPrimitives
 
 /// Executes transfers of value between accounts without code. It has no EVM.
 ///

@@ -1,7 +1,7 @@
-package import Chain
-package import KeyValue
-import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 /// Reads one transaction or receipt of a block. The items before it are skipped by their RLP headers, without decoding or hashing.
 package struct BlockItems: Sendable {

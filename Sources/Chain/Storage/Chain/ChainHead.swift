@@ -1,5 +1,5 @@
-public import Chain
-public import Primitives
+public import StarlingBlocks
+public import StarlingPrimitives
 
 /// The block at the tip of a branch, with the values that fork choice compares.
 public struct ChainHead: Hashable, Sendable {

@@ -1,7 +1,7 @@
-package import Chain
-package import KeyValue
-import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 /// Keeps track of which canonical blocks have their history: body, receipts and entries in the transaction index.
 ///

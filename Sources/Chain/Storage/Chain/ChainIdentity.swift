@@ -1,6 +1,6 @@
-import KeyValue
-public import Primitives
-import RLP
+import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
 
 /// The chain that a store belongs to.
 public struct ChainIdentity: Hashable, Sendable {

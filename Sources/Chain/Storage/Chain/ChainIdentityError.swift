@@ -1,4 +1,4 @@
-public import KeyValue
+public import StarlingKeyValue
 
 /// The reason why this node can't use a store for its chain.
 public enum ChainIdentityError: Error, Hashable, Sendable {

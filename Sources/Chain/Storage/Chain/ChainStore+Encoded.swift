@@ -1,7 +1,7 @@
-package import Chain
-public import KeyValue
-public import Primitives
-import RLP
+package import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
 
 // Records are stored in their `eth` wire encoding, so they are served without re-encoding. The single-record methods
 // return nil if the block is unknown.

@@ -1,7 +1,7 @@
-public import Chain
-public import KeyValue
-import Primitives
-import RLP
+public import StarlingBlocks
+public import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 extension ChainStore {
     /// Removes a block and its descendants from the hash lookup, so that they are validated again if they are received

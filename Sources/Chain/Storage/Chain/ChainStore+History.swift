@@ -1,7 +1,7 @@
-import Chain
-public import KeyValue
-import Primitives
-import RLP
+import StarlingBlocks
+public import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 // History pruning deletes old bodies, senders, receipts and access lists. Headers and block 0 are kept.
 extension ChainStore {

@@ -1,7 +1,7 @@
-public import Chain
-public import KeyValue
-public import Primitives
-import RLP
+public import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
 
 // Blocks of the `TrustedChain` that aren't imported yet. They have no entry in `numbers`, so the methods that take only
 // a hash don't find them.

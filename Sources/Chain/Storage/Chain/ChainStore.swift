@@ -1,7 +1,7 @@
-public import Chain
-public import KeyValue
-public import Primitives
-import RLP
+public import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
 
 /// Reads blocks, receipts and indices from a key-value store. Extensions of `WriteBatch` write them.
 ///

@@ -1,5 +1,5 @@
-import Chain
-package import KeyValue
+import StarlingBlocks
+package import StarlingKeyValue
 
 /// Finds and deletes the newest blocks of a chain, for an offline rewind.
 package struct ChainTail {

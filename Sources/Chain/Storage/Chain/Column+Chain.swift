@@ -1,5 +1,5 @@
-public import KeyValue
-public import RLP
+public import StarlingKeyValue
+public import StarlingRLP
 
 /// The columns of the chain. `Schema` describes their keys and values. A new column needs no migration, because a
 /// store creates the columns that it lacks.

@@ -1,5 +1,5 @@
-package import KeyValue
-import RLP
+package import StarlingKeyValue
+import StarlingRLP
 
 /// The ranges of canonical blocks that may lack a body, receipts or entries in the transaction index.
 ///

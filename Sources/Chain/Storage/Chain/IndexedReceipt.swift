@@ -1,4 +1,4 @@
-package import Chain
+package import StarlingBlocks
 
 /// A receipt with the values that depend on the earlier receipts of its block.
 package struct IndexedReceipt: Hashable, Sendable {

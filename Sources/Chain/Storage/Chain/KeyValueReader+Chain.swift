@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 // The records that locate blocks, for `ChainStore` and for readers of a snapshot. The head implies a canonical hash for each
 // number up to its own, and each hash in `canonical`, `numbers` or `trusted` implies a header.

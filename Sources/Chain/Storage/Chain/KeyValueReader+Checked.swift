@@ -1,5 +1,5 @@
-import KeyValue
-import Primitives
+import StarlingKeyValue
+import StarlingPrimitives
 
 // Reads that tell damage from data that may be absent.
 extension KeyValueReader {

@@ -1,5 +1,5 @@
-package import KeyValue
-package import Primitives
+package import StarlingKeyValue
+package import StarlingPrimitives
 
 extension KeyValueStore {
     /// The hash of the chain's head; nil if it isn't cached, so that reading it could block.

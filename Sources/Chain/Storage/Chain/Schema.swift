@@ -1,6 +1,6 @@
-import Chain
-import KeyValue
-import Primitives
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
 
 /// The layout of the database, and the encoding of its keys.
 ///

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The encoding of a block's senders: 20 bytes for each transaction, then an 8-byte checksum.
 ///

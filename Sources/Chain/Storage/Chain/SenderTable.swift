@@ -1,6 +1,6 @@
-package import Chain
-package import KeyValue
-package import Primitives
+package import StarlingBlocks
+package import StarlingKeyValue
+package import StarlingPrimitives
 
 /// The stored senders of each block's transactions.
 ///

@@ -1,7 +1,7 @@
-package import Chain
-public import KeyValue
-public import Primitives
-import RLP
+package import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
 
 /// The progress of downloading headers backwards, from trusted blocks down to the local chain.
 ///

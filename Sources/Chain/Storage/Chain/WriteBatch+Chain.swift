@@ -1,7 +1,7 @@
-public import Chain
-public import KeyValue
-public import Primitives
-import RLP
+public import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
 
 // Writes the records that `ChainStore` reads. These methods don't read the store; the caller decides which changes
 // belong together.

@@ -1,6 +1,6 @@
-package import KeyValue
-import Primitives
-import RLP
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 /// The format of a database, as recorded in its metadata.
 package struct ChainFormat: Hashable, Sendable {

@@ -1,8 +1,8 @@
-import Chain
-package import KeyValue
-import Primitives
-import RLP
-import Trie
+import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTrie
 
 /// Migrates a database from format 1, which the first release writes.
 ///

@@ -1,4 +1,4 @@
-package import KeyValue
+package import StarlingKeyValue
 
 /// The outcome of a step of indexing.
 package struct IndexProgress: Hashable, Sendable {

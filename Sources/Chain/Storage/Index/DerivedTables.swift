@@ -1,6 +1,6 @@
-import Chain
-package import KeyValue
-import Primitives
+import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
 
 /// The tables that can be computed from the others.
 package enum DerivedTables {

@@ -1,6 +1,6 @@
-import Chain
-import KeyValue
-import Primitives
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
 
 /// The records from which an index is derived.
 protocol IndexSource {

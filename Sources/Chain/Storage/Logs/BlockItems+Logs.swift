@@ -1,6 +1,6 @@
-package import Chain
-package import KeyValue
-import RLP
+package import StarlingBlocks
+package import StarlingKeyValue
+import StarlingRLP
 
 /// A log with its index among the logs of its block, and the transaction that emitted it.
 package typealias LocatedLog = (log: Log, index: Int, transaction: Transaction, transactionIndex: Int)

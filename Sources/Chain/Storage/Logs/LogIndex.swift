@@ -1,7 +1,7 @@
-package import Chain
-package import KeyValue
-import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 /// Finds the logs of the canonical chain that may match a query. For blocks that aren't indexed, it reads the headers' bloom filters.
 package struct LogIndex: Sendable {

@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// The addresses and topics of the logs to find, as terms of the log index and as bits of a bloom filter.
 package struct LogQuery: Sendable {

@@ -1,6 +1,6 @@
-import Chain
-import KeyValue
-import RLP
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingRLP
 
 /// The source of the log index, which lists the logs that have each address, and each topic at each position.
 struct LogSource: IndexSource {

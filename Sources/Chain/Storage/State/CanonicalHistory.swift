@@ -1,6 +1,6 @@
-import Chain
-import KeyValue
-import Primitives
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
 
 /// The state history between a canonical block and the state head, read without visiting the blocks in between.
 struct CanonicalHistory: Sendable {

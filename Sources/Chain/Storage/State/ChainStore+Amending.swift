@@ -1,6 +1,6 @@
-import Chain
-package import KeyValue
-import Primitives
+import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
 
 extension ChainStore {
     /// Modifies the head state as if the head block had made the changes. Earlier states are unaffected, and the next

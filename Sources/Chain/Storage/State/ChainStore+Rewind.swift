@@ -1,5 +1,5 @@
-import Chain
-package import KeyValue
+import StarlingBlocks
+package import StarlingKeyValue
 
 /// The reason why the head can't return to one of its ancestors.
 package enum RewindObstacle: Hashable, Sendable {

@@ -1,6 +1,6 @@
-public import Chain
-public import KeyValue
-public import Primitives
+public import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
 
 // Writing the states of blocks. Like `WriteBatch+Chain.swift`, but these changes depend on what is stored.
 extension ChainStore {

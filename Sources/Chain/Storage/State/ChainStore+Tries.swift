@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-package import KeyValue
-package import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingKeyValue
+package import StarlingPrimitives
 
 extension ChainStore {
     /// The size at which a batch of corrected accounts is written.

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// An inclusive range of account hashes or slot hashes.
 package struct HashRange: Hashable, Sendable {

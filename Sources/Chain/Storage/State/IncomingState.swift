@@ -1,6 +1,6 @@
-package import Chain
-package import KeyValue
-package import Primitives
+package import StarlingBlocks
+package import StarlingKeyValue
+package import StarlingPrimitives
 
 /// A state that is downloaded, hashed and repaired while the stored one stays in use.
 ///

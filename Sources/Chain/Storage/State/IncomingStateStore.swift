@@ -1,4 +1,4 @@
-import KeyValue
+import StarlingKeyValue
 
 /// A view of a store in which the state is a second, independent one. Blocks, codes and the download's queues are shared.
 ///

@@ -1,7 +1,7 @@
-package import Chain
-package import KeyValue
-package import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingRLP
 
 /// A part of the state that snap sync still has to download.
 ///

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// Converts accounts without storage or code, the most common kind, from the slim to the full encoding. The two differ
 /// only in their last fields, so nothing needs to be decoded.

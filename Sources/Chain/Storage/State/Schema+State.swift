@@ -1,6 +1,6 @@
-import Chain
-import KeyValue
-import Primitives
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
 
 /// The state tables. They hold the state after one block, the *state head* (`StateHead`). On a node that executes
 /// blocks, that is the chain's head, except during a batch of payloads (`StateLead`).

@@ -1,8 +1,8 @@
-public import Chain
-public import KeyValue
-public import Primitives
-import RLP
-package import Trie
+public import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
+package import StarlingTrie
 
 // Snap sync first writes downloaded accounts, slots and trie nodes to `staged_state`, as they arrive, so a response
 // adds a few records to the write-ahead log instead of thousands. They are later bulk-loaded into their tables as

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// A block's changes to the state. `StateTries.commit()` creates it, and `ChainStore.put(_:after:parent:isHead:into:)`
 /// writes it.

@@ -1,6 +1,6 @@
-public import KeyValue
-public import Primitives
-public import Trie
+public import StarlingKeyValue
+public import StarlingPrimitives
+public import StarlingTrie
 
 /// Why a state can't be read or changed.
 public indirect enum StateError: Error, Hashable, Sendable {

@@ -1,7 +1,7 @@
-package import Chain
-package import KeyValue
-import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 /// The block whose state the state tables hold, and how far back the state history reaches.
 package struct StateHead: Hashable, Sendable {

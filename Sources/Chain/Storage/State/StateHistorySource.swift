@@ -1,5 +1,5 @@
-import Chain
-import KeyValue
+import StarlingBlocks
+import StarlingKeyValue
 
 /// The source of the state history index, which lists the blocks that changed each account and slot.
 ///

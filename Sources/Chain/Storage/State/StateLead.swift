@@ -1,6 +1,6 @@
-package import Chain
-package import KeyValue
-import Primitives
+package import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
 
 /// The executed blocks by which the state tables are ahead of the canonical chain.
 ///

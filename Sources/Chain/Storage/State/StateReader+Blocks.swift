@@ -1,7 +1,7 @@
-import Chain
-public import KeyValue
-public import Primitives
-import RLP
+import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
 
 extension StateReader {
     /// Returns the hash of block `number` on the branch that ends at `last`; nil if `last` is unknown, or has a lower number.

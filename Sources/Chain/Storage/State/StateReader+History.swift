@@ -1,7 +1,7 @@
-import Chain
-public import KeyValue
-public import Primitives
-import Trie
+import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingTrie
 
 extension StateReader {
     /// A scan limit that no read reaches, and that is low enough for the store to cache the entries.

@@ -1,8 +1,8 @@
-public import Chain
-public import KeyValue
-public import Primitives
-import RLP
-import Trie
+public import StarlingBlocks
+public import StarlingKeyValue
+public import StarlingPrimitives
+import StarlingRLP
+import StarlingTrie
 
 /// Reads the accounts, slots and codes of the state after one block.
 ///

@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
 
 /// A block's record in `states`.
 struct StateRecord {

@@ -1,6 +1,6 @@
-import Chain
-package import KeyValue
-import RLP
+import StarlingBlocks
+package import StarlingKeyValue
+import StarlingRLP
 
 /// The number of states that a database keeps. It is stored, so that a start with other options doesn't delete an archive.
 package struct StateRetention: Sendable {

@@ -1,8 +1,8 @@
-import Chain
-import KeyValue
-package import Primitives
-import RLP
-import Trie
+import StarlingBlocks
+import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingRLP
+import StarlingTrie
 
 /// The numbers of accounts, slots and trie nodes in a state.
 package struct StateCounts: Hashable, Sendable {

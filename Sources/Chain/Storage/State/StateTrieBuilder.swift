@@ -1,7 +1,7 @@
-package import Chain
-package import Primitives
-import RLP
-package import Trie
+package import StarlingBlocks
+package import StarlingPrimitives
+import StarlingRLP
+package import StarlingTrie
 
 /// A branch or an extension of a state's tries.
 package struct StateNode: Hashable, Sendable {

@@ -1,9 +1,9 @@
-package import Chain
-import EthCrypto
-import KeyValue
-package import Primitives
-import RLP
-package import Trie
+package import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingRLP
+package import StarlingTrie
 
 /// The account trie and the storage tries of a state: proofs, nodes by their paths, and the root after changes.
 ///

@@ -1,7 +1,7 @@
-public import Chain
-import EthCrypto
-public import KeyValue
-public import Primitives
+public import StarlingBlocks
+import StarlingEthCrypto
+public import StarlingKeyValue
+public import StarlingPrimitives
 
 // Loading a whole state from a genesis file, a state dump or peers. It is written in any number of batches:
 //

@@ -1,6 +1,6 @@
-import Chain
-package import Primitives
-import RLP
+import StarlingBlocks
+package import StarlingPrimitives
+import StarlingRLP
 
 /// A read-only trie over a source that stores nodes by hash, so that many tries share most nodes. It caches no nodes.
 package struct HashedTrie: Sendable {

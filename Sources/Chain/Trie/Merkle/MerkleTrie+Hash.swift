@@ -1,5 +1,5 @@
-import Chain
-package import Primitives
+import StarlingBlocks
+package import StarlingPrimitives
 
 extension MerkleTrie {
     /// The hash of the root node.

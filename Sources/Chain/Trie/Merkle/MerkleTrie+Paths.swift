@@ -1,6 +1,6 @@
-import Chain
-import EthCrypto
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
 
 // Access to nodes by path, for path-based storage and for peers' trie node requests.
 extension MerkleTrie {

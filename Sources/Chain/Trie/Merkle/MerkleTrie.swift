@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-package import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingPrimitives
+import StarlingRLP
 
 /// A Merkle-Patricia trie: entries by key, and one hash that commits to all of them.
 ///

@@ -1,4 +1,4 @@
-package import RLP
+package import StarlingRLP
 
 /// The compact encoding of a path of nibbles with its leaf flag (Yellow Paper, appendix C).
 ///

@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// Computes the `NodeReference` of each node in one trie level. The nodes of a level are independent, so large levels are hashed in
 /// parallel.

@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 extension NodeArena {
     /// Replaces the unresolved node `index` by the decoded node. Children given by hash become unresolved nodes. After

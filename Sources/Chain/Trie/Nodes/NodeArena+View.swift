@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 extension NodeArena {
     /// The arrays as unsafe buffers for the duration of a call, so that reading many nodes does no reference counting.

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// A node in memory. Its numbers are indices into the arrays of `NodeArena`.
 struct TrieNode: Sendable {

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Encodes trie nodes, one after the other, into one reused buffer.
 ///

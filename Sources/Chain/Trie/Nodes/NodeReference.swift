@@ -1,5 +1,5 @@
-import EthCrypto
-import Primitives
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// How a parent refers to a node: by the 32 bytes of its hash, or by its encoding itself if that is shorter.
 struct NodeReference: Sendable {

@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 /// The parts of an encoded node, not copied.
 ///

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// An encoded branch of the most common form: each child a hash or absent, and no value. The offset of a child follows
 /// from which children are present, so one is read without decoding those before it.

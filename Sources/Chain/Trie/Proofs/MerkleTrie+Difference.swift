@@ -1,5 +1,5 @@
-package import Primitives
-import RLP
+package import StarlingPrimitives
+import StarlingRLP
 
 /// The differences between a remote trie and the local one that a single remote node reveals.
 package struct NodeDifference: Sendable {

@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 // The parts of a range proof's verification that depend on the shape of the trie. Nodes on the paths of both bounds are
 // in memory (`get` reads them); all others are hashes and stay so.

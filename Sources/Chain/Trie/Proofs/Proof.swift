@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-package import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingPrimitives
+import StarlingRLP
 
 /// Verifies Merkle proofs: the encoded nodes on the path from the root to one key. `MerkleTrie.proof(of:)` creates
 /// them.

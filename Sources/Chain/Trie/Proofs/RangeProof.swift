@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// Range proofs, which show that given entries are all that a trie has between two keys (devp2p's caps/snap.md).
 package enum RangeProof {

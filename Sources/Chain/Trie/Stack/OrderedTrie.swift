@@ -1,5 +1,5 @@
-package import Primitives
-import RLP
+package import StarlingPrimitives
+import StarlingRLP
 
 /// Computes the root of a list's trie, whose keys are the RLP-encoded indices. Headers commit to their transactions,
 /// receipts and withdrawals with such roots.

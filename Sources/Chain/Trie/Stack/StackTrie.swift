@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
-package import Primitives
-package import RLP
+import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// Computes the root of entries that are added in ascending order of their keys, with memory for a few thousand nodes,
 /// however many entries there are.

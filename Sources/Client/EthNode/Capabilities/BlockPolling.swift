@@ -1,6 +1,6 @@
-import DevP2P
-import Gossip
-import SansIO
+import StarlingDevP2P
+import StarlingGossip
+import StarlingSansIO
 
 /// Decides when `EthNode` polls its block-related parts: the downloads, the chain queue and the consensus engine.
 ///

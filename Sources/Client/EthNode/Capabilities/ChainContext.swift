@@ -1,17 +1,17 @@
-import Chain
-import Consensus
 import DequeModule
-import DevP2P
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// The state that the parts of `EthNode` share during a call: the capabilities, the jobs, the time, and the effects for the kernel.
 ///

@@ -1,6 +1,6 @@
-import Consensus
-import DevP2P
-import Gossip
+import StarlingDevP2P
+import StarlingEngines
+import StarlingGossip
 
 // Connects the consensus engine with `ValidatorRelay`.
 extension ChainHosts {

@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import DevP2P
-import Gossip
-import KeyValue
-import Primitives
-import Storage
-import Sync
-import Topics
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingSync
+import StarlingTopics
 
 /// The capabilities of a chain, each with its host.
 ///

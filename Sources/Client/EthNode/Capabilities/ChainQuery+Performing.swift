@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import Execution
-import Gossip
-import SansIO
-import Sync
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingGossip
+import StarlingSansIO
+import StarlingSync
 
 extension ChainQuery {
     func perform(

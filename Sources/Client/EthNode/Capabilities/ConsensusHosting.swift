@@ -1,11 +1,11 @@
-import Chain
-package import Consensus
-package import DevP2P
-package import Execution
-import Gossip
-package import KeyValue
-package import Primitives
-package import Storage
+import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEngines
+package import StarlingExecution
+import StarlingGossip
+package import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingStorage
 
 /// A notification from the chain to the consensus engine.
 package indirect enum ConsensusNotification: Sendable {

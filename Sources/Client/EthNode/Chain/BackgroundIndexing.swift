@@ -1,8 +1,8 @@
-import Chain
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// Runs the steps of `ChainIndexer` as jobs, one at a time, and reports the progress of a large backlog.
 struct BackgroundIndexing: Sendable {

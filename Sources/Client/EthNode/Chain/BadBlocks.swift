@@ -1,6 +1,6 @@
-import Chain
-import Consensus
-import Primitives
+import StarlingBlocks
+import StarlingEngines
+import StarlingPrimitives
 
 /// The most recent invalid blocks, for `debug_getBadBlocks`.
 struct BadBlocks: Sendable {

@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import Gossip
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// Statistics of a chain since its node started, for metrics.
 package struct ChainActivity: Hashable, Sendable {

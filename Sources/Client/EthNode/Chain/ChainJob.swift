@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import DevP2P
-import Execution
-import Gossip
-import KeyValue
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// One operation on the chain, for a worker thread. It imports blocks or performs a request of the consensus engine, then
 /// reads the data that the node needs next.

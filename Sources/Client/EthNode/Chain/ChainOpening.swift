@@ -1,10 +1,10 @@
-import Chain
-import Execution
-import KeyValue
-import NodeCore
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// Opens the chain in a store.
 enum ChainOpening {

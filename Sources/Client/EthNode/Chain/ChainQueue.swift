@@ -1,14 +1,14 @@
-import Chain
-import Consensus
 import DequeModule
-import DevP2P
-import Execution
-import Gossip
-import KeyValue
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// The head of the chain, and the queue of changes. They run one at a time, because each builds on the previous one.
 ///

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// Blocks whose timestamps are in the future, because the clocks of their signers are ahead of ours. They are kept
 /// until they are due.

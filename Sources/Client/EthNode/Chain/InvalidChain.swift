@@ -1,8 +1,8 @@
-import Chain
-package import Consensus
-import KeyValue
-package import Primitives
-import Storage
+import StarlingBlocks
+package import StarlingEngines
+import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingStorage
 
 /// A trusted chain with an invalid block that came from a peer. The Engine API reports it to the consensus client.
 package struct InvalidChain: Sendable {

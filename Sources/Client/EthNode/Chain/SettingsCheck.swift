@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// Finds edits of the genesis file under which the stored blocks may be invalid.
 struct SettingsCheck {

@@ -1,8 +1,8 @@
-import Chain
-import Consensus
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Synchronization
 
 /// The peers' blocks that exceeded the time limit for an import, and their authors.

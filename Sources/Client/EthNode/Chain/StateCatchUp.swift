@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import KeyValue
-import Primitives
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingEngines
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingSync
 
 /// Tracks the block that the state has reached, and schedules the jobs that advance it when it lags behind the head.
 ///

@@ -1,8 +1,8 @@
-package import Chain
-package import KeyValue
-import Primitives
-import RLP
-import Storage
+package import StarlingBlocks
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// The fork schedule that a store's chain was built with, kept in the same store. Scheduling a fork below the head
 /// would invalidate the node's own chain (go-ethereum's `CheckCompatible`).

@@ -1,8 +1,8 @@
-import Chain
-import Consensus
-import KeyValue
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingKeyValue
+import StarlingRLP
+import StarlingStorage
 
 /// The settings besides the forks (`StoredForks`) that a store's blocks were validated with.
 ///

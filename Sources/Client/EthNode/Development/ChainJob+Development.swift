@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 extension ChainJob {
     func apply(_ change: DevelopmentChange, _ result: inout ChainJobResult) {

@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 // Mining one block of a development chain.
 extension ChainJob {

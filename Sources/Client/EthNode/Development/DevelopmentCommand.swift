@@ -1,9 +1,9 @@
-package import Consensus
-package import DevP2P
-package import Execution
-package import KeyValue
-package import Primitives
-package import Storage
+package import StarlingDevP2P
+package import StarlingEngines
+package import StarlingExecution
+package import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingStorage
 
 /// A command for a node whose consensus engine is `Development`. Other nodes reply nil.
 package indirect enum DevelopmentCommand: Sendable {

@@ -1,10 +1,10 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// Mines consecutive empty blocks on a development chain, with one trie update for all of them.
 ///

@@ -1,7 +1,7 @@
-package import Chain
-import Consensus
-import Execution
-import Gossip
+package import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingGossip
 
 extension EthConfiguration {
     /// A development chain, which mines blocks on demand and accepts unsigned transactions.

@@ -1,7 +1,7 @@
-import Chain
-import Consensus
-import DevP2P
-import Primitives
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingPrimitives
 
 // The commands of a development chain's user.
 extension EthNode {

@@ -1,6 +1,6 @@
-package import Chain
-package import Execution
-package import Primitives
+package import StarlingBlocks
+package import StarlingExecution
+package import StarlingPrimitives
 
 /// The gas limit and base fee that the user of a development chain has chosen. A nil value is derived from the head.
 package struct ChosenLimits: Hashable, Sendable {

@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import Execution
-package import KeyValue
-import Primitives
-package import RLP
-package import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+package import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingRLP
+package import StarlingStorage
 
 /// The accounts of a development chain, for `anvil_dumpState` and `anvil_loadState`.
 ///

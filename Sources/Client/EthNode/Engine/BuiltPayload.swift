@@ -1,10 +1,10 @@
-package import Chain
-package import Consensus
-import Execution
-package import Gossip
-import KeyValue
-package import Primitives
-package import Storage
+package import StarlingBlocks
+package import StarlingEngines
+import StarlingExecution
+package import StarlingGossip
+import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingStorage
 
 /// A block built for `engine_getPayload`, with the blobs of its transactions.
 package struct BuiltPayload: Sendable {

@@ -1,9 +1,9 @@
-import Chain
-package import Consensus
-package import Execution
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+package import StarlingEngines
+package import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// The sans-IO logic of the Engine API calls that change the chain (execution-apis, src/engine).
 ///

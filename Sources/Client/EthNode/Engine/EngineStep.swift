@@ -1,8 +1,8 @@
-package import Chain
-package import Consensus
-package import KeyValue
-package import Primitives
-package import Storage
+package import StarlingBlocks
+package import StarlingEngines
+package import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingStorage
 
 /// The next effect of an Engine API call, with a continuation that takes its result. The RPC server and the simulator perform it.
 package indirect enum EngineStep: Sendable {

@@ -1,8 +1,8 @@
-package import Chain
-package import Consensus
-import KeyValue
-package import Primitives
-import Storage
+package import StarlingBlocks
+package import StarlingEngines
+import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingStorage
 
 /// The head, safe and finalized blocks of a consensus client (Engine API, `ForkchoiceStateV1`). A zero hash means none.
 package struct ForkchoiceState: Hashable, Sendable {

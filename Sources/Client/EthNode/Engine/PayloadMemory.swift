@@ -1,6 +1,6 @@
-import Chain
-import Consensus
-import Primitives
+import StarlingBlocks
+import StarlingEngines
+import StarlingPrimitives
 
 /// The payloads that the Engine API keeps between calls.
 package struct PayloadMemory: Sendable {

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// The result of validating a payload (Engine API, `PayloadStatusV1`).
 package struct PayloadStatus: Hashable, Sendable {

@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthWire
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// Checks the header and the body of a pushed block on a worker thread, without executing it.
 ///

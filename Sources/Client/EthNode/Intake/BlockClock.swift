@@ -1,5 +1,5 @@
-import Chain
-import SansIO
+import StarlingBlocks
+import StarlingSansIO
 
 /// Estimates the offset between other nodes' clocks and the local one from the timestamps of new blocks.
 ///

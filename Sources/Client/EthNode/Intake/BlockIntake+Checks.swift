@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import DevP2P
-import Gossip
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 // The path of a pushed block: peer -> intake -> check (a job) -> mesh and chain queue -> import (a job) -> other
 // peers.

@@ -1,8 +1,8 @@
-import Chain
 import DequeModule
-import DevP2P
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The queue of pushed blocks that wait for a `BlockCheck`, with limits for each peer.
 struct BlockIntake: Sendable {

@@ -1,7 +1,7 @@
-import Chain
-import DevP2P
-import Gossip
-import Primitives
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingGossip
+import StarlingPrimitives
 
 /// The peer and protocol that delivered a block. It accompanies the block through import, so that credits and offences
 /// go to the right peer.

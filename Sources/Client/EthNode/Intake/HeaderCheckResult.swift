@@ -1,5 +1,5 @@
-import Chain
-import Consensus
+import StarlingBlocks
+import StarlingEngines
 
 /// The result of a `HeaderCheck` that was made before the block was assembled.
 struct HeaderCheckResult: Sendable {

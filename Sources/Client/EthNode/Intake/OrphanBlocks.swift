@@ -1,8 +1,8 @@
-import Chain
-import DevP2P
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// Checked blocks that wait for their parents, with a share for each peer.
 ///

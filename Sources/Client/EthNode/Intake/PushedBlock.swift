@@ -1,7 +1,7 @@
-import Chain
-import Consensus
-import EthWire
-import Primitives
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthWire
+import StarlingPrimitives
 
 /// An unchecked block that a peer has pushed.
 struct PushedBlock: Sendable {

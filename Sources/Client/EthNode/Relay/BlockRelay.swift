@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthWire
-import Gossip
-import Primitives
-import RLP
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingGossip
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// Propagates new blocks and announces the head: over `blocks/1` to peers that support it, and over `eth` to the others.
 struct BlockRelay: Sendable {

@@ -1,5 +1,5 @@
-import EthWire
-import SansIO
+import StarlingEthWire
+import StarlingSansIO
 
 /// Schedules the head announcements that are sent in addition to those of new blocks.
 ///

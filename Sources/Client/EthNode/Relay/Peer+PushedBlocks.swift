@@ -1,6 +1,6 @@
-import DevP2P
-import EthWire
-import Gossip
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingGossip
 
 // Other clients, which lack `blocks/1`.
 

@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import Gossip
-import NodeCore
-import Primitives
-import SansIO
-import Storage
-import Topics
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTopics
 
 /// Publishes and receives large blocks over `st.piece/1`, for a consensus engine that is a `ManifestSigner`.
 struct PieceRelay: Sendable {

@@ -1,10 +1,10 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// The `eth` capability in all its versions. It exchanges Status, and serves requests from the store. All other
 /// messages are passed to `EthNode` as events.

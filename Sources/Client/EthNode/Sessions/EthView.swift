@@ -1,8 +1,8 @@
-import Chain
-package import EthWire
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+package import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// The chain as a node advertises it in Status and in its ENR.
 struct EthView: Sendable {

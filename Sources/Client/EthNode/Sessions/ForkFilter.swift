@@ -1,8 +1,8 @@
-import Chain
-import DevP2P
-import NodeRecord
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingNodeRecord
+import StarlingRLP
+import StarlingStorage
 
 extension ChainContext {
     /// The filter for nodes on the same chain, based on their records.

@@ -1,7 +1,7 @@
-import Chain
-import NodeRecord
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingStorage
 
 /// A fork of this chain that other nodes advertise and this node's configuration lacks: the binary or its genesis file
 /// is out of date.

@@ -1,6 +1,6 @@
-import DevP2P
-import EthWire
-import Primitives
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
 
 /// An event of an `eth` session.
 enum SessionEvent: Sendable {

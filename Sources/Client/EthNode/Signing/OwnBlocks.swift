@@ -1,6 +1,6 @@
-import Chain
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The undecided blocks that this node has built or validated, and so may have signed. Its key's signature on any other
 /// block above the record was made by another node, or is missing from the record.

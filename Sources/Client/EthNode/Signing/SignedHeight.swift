@@ -1,4 +1,4 @@
-package import KeyValue
+package import StarlingKeyValue
 
 /// A record of what a validator's key has signed. It is kept outside the database, so that a restore doesn't roll it back.
 package struct SignedHeight: Hashable, Sendable {

@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import DevP2P
-import Execution
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 // Connects the gate to the other components of `EthNode`.
 extension SigningGate {

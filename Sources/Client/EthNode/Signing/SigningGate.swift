@@ -1,9 +1,9 @@
-package import Chain
-import EthCrypto
-package import KeyValue
-package import NodeCore
-import Primitives
-package import SansIO
+package import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingKeyValue
+package import StarlingNodeCore
+import StarlingPrimitives
+package import StarlingSansIO
 
 /// Keeps a consensus engine from signing until the `StartupWait` is over, and the chain has the evidence that `SigningRule`
 /// has asked for. It also keeps the record that chain jobs write.

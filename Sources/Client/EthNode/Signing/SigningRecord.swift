@@ -1,7 +1,7 @@
-package import KeyValue
-import Primitives
-import RLP
-import Storage
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// The database's copy of a key's `SignedHeight`, and the evidence that the validator awaits.
 ///

@@ -1,8 +1,8 @@
-import Chain
-package import Consensus
-package import KeyValue
-package import Primitives
-package import Storage
+import StarlingBlocks
+package import StarlingEngines
+package import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingStorage
 
 /// Decides at a validator's start what it must wait for: **it signs only if its database has caught up with every record
 /// of what its key has signed.** `SigningGate` then enforces the result.

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// The result of the operator's request to let a validator sign, and what the node knew when it decided.
 package struct SigningStatus: Hashable, Sendable {

@@ -1,8 +1,8 @@
-import EthCrypto
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// A validator's brief wait, after every start, for its peers and for the blocks that they claim to have. Only valid
 /// blocks extend it.

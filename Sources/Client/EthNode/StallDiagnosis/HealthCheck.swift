@@ -1,9 +1,9 @@
-import Chain
-import KeyValue
-package import NodeCore
-package import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingKeyValue
+package import StarlingNodeCore
+package import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// The rules of `GET /health`: whether a node has enough peers and a recent head, and its transactions get mined. They are
 /// a pure function of the node's snapshots.

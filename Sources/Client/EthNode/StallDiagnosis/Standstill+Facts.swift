@@ -1,13 +1,13 @@
-import Chain
-package import Consensus
-import Gossip
-import KeyValue
-package import NodeCore
-import NodeRecord
-package import Primitives
-import SansIO
-package import Storage
-import Sync
+import StarlingBlocks
+package import StarlingEngines
+import StarlingGossip
+import StarlingKeyValue
+package import StarlingNodeCore
+import StarlingNodeRecord
+package import StarlingPrimitives
+import StarlingSansIO
+package import StarlingStorage
+import StarlingSync
 
 extension EthNode {
     /// The chain's inputs to stall diagnosis. The caller adds the peer data, and the validators, which must be read

@@ -1,6 +1,6 @@
-import Chain
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 
 extension Standstill.Facts {
     /// The remedy for any outdated fork schedule.

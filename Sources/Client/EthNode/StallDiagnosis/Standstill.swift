@@ -1,8 +1,8 @@
-import Chain
-import EthCrypto
-package import KeyValue
-package import Primitives
-package import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+package import StarlingKeyValue
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// Diagnoses why a node has stalled. It returns one warning for each cause, and repeats it every five minutes while the
 /// cause lasts, or hourly for a credential that is about to expire.

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// The window of blocks that keep their bodies, receipts and access lists.
 struct History: Sendable {

@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import DevP2P
-import KeyValue
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 // Starts the downloads, and performs their actions.
 extension SyncCoordinator {

@@ -1,6 +1,6 @@
-import DevP2P
-import SansIO
-import Sync
+import StarlingDevP2P
+import StarlingSansIO
+import StarlingSync
 
 /// Measures the progress of the downloads, and limits how often it is reported.
 struct SyncReport: Sendable {

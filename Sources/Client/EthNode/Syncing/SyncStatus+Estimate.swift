@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 extension SyncStatus {
     /// The sync progress to show to the operator; nil if nothing indicates that the chain is behind.

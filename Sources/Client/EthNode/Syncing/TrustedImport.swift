@@ -1,7 +1,7 @@
-import Chain
-import Consensus
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingSansIO
+import StarlingStorage
 
 /// Schedules the import of the trusted chain (see `TrustedStretch`), one range at a time.
 struct TrustedImport: Sendable {

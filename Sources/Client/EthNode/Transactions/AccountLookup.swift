@@ -1,8 +1,8 @@
-import Chain
-public import Execution
-public import Gossip
-public import Primitives
-public import Storage
+import StarlingBlocks
+public import StarlingExecution
+public import StarlingGossip
+public import StarlingPrimitives
+public import StarlingStorage
 
 /// Reads a sender's account in the state of one block.
 ///

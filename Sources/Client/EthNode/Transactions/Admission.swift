@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import DevP2P
-import EthWire
-import Gossip
-import Primitives
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthWire
+import StarlingGossip
+import StarlingPrimitives
 
 /// The queue of transactions that await validation for the pool. Batches are validated one at a time on a worker
 /// thread, because validation recovers senders and reads accounts.

@@ -1,6 +1,6 @@
-import Chain
-import Gossip
-import Primitives
+import StarlingBlocks
+import StarlingGossip
+import StarlingPrimitives
 
 /// Runs the jobs that check the current batch of `Admission`, and collects their results.
 struct AdmissionChecks: Sendable {

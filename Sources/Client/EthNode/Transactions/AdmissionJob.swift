@@ -1,9 +1,9 @@
-import Chain
-import Execution
-import Gossip
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// Validates the signatures, sender accounts and blobs of a batch of transactions against the state of a head. The pool
 /// checks for conflicts between transactions, and the executor checks their content.

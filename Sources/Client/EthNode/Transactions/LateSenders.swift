@@ -1,8 +1,8 @@
-import Consensus
-import Execution
-import Gossip
-import Primitives
-import Storage
+import StarlingEngines
+import StarlingExecution
+import StarlingGossip
+import StarlingPrimitives
+import StarlingStorage
 
 /// The accounts of senders that entered the pool during a multi-block import, which didn't read those accounts.
 ///

@@ -1,9 +1,9 @@
-package import Chain
-package import DevP2P
-import Execution
-package import Gossip
-package import Primitives
-import SansIO
+package import StarlingBlocks
+package import StarlingDevP2P
+import StarlingExecution
+package import StarlingGossip
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// A read-only view of a node's pool and of its parked transactions, which are local ones that wait outside the pool.
 ///

@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-package import Primitives
+import StarlingDevP2P
+package import StarlingPrimitives
 
 /// The transactions that most recently became executable. Subscribers read it at their own pace, so they never block the node.
 struct ReadyLog: Sendable {

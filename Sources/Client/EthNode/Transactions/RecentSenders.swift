@@ -1,10 +1,10 @@
-import Chain
-import Consensus
 import DequeModule
-import Execution
-import Gossip
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingGossip
+import StarlingPrimitives
+import StarlingStorage
 
 /// A cache of the senders of pooled transactions that recent blocks have included.
 ///

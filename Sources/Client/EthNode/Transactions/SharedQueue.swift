@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// The limits of a `SharedQueue`.
 struct ShareLimits: Sendable {

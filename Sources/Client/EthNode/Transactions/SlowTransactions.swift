@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import Execution
-import Gossip
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The pooled transactions that exceeded the time limit for building a block, and when to try them again.
 ///

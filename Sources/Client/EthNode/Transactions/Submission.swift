@@ -1,7 +1,7 @@
-package import Chain
-package import DevP2P
-package import Gossip
-package import Primitives
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingGossip
+package import StarlingPrimitives
 
 /// One or more local transactions for the pool, and the receiver of their results.
 package struct Submission: Sendable {

@@ -1,7 +1,7 @@
-package import Chain
-import Gossip
-import Primitives
-package import Storage
+package import StarlingBlocks
+import StarlingGossip
+import StarlingPrimitives
+package import StarlingStorage
 import Synchronization
 
 /// Validates a local transaction on the calling thread, which saves a job. It recovers one sender and reads one

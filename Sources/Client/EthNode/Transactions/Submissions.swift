@@ -1,6 +1,6 @@
-import DevP2P
-import Gossip
-import Primitives
+import StarlingDevP2P
+import StarlingGossip
+import StarlingPrimitives
 
 /// The local submissions that await their results.
 ///

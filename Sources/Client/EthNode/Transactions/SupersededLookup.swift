@@ -1,8 +1,8 @@
-import Chain
-import Gossip
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// The statuses of local transactions whose nonces have been used on chain: each is either mined or replaced.
 struct SupersededLookup: Sendable {

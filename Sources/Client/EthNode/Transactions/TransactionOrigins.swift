@@ -1,7 +1,7 @@
 import DequeModule
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Tracks the peer that first delivered each pooled transaction, until a block includes it.
 ///

@@ -1,10 +1,10 @@
-import Chain
-import DevP2P
-import Execution
-import Gossip
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingExecution
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 // Admission to the pool, and the handling of rejected transactions.
 extension Transactions {

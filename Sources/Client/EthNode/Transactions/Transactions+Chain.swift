@@ -1,10 +1,10 @@
-import Chain
-import Consensus
-import DevP2P
-import Gossip
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 // How the pool follows the chain.
 extension Transactions {

@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import DevP2P
-import EthWire
-import Execution
-import Gossip
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// The transactions of a node: peer or user -> admission (a job) -> pool -> gossip -> peers.
 ///

@@ -1,7 +1,7 @@
-package import Chain
-package import DevP2P
-package import Primitives
-package import RLP
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// A block whose body is still encoded: the header is decoded and hashed, the items of the body are only counted.
 ///

@@ -1,4 +1,4 @@
-package import RLP
+package import StarlingRLP
 
 /// A list of RLP items of any kind, still encoded.
 ///

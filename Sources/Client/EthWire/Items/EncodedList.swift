@@ -1,5 +1,5 @@
-package import DevP2P
-package import RLP
+package import StarlingDevP2P
+package import StarlingRLP
 
 /// A list whose items are still encoded: they are counted and known to be complete RLP items, but not decoded.
 ///

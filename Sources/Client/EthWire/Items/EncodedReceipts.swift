@@ -1,6 +1,6 @@
-package import Chain
-package import DevP2P
-package import RLP
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingRLP
 
 /// The encoding of receipts in a Receipts message.
 package enum ReceiptForm: Hashable, Sendable {

@@ -1,5 +1,5 @@
-package import Chain
-import RLP
+package import StarlingBlocks
+import StarlingRLP
 
 // Blob transactions in PooledTransactions and in announcements. Other transactions are the same in all versions.
 extension EthVersion {

@@ -1,5 +1,5 @@
-public import Chain
-public import RLP
+public import StarlingBlocks
+public import StarlingRLP
 
 /// An element of a list in an `eth` message. Its nested lists are counted before it is decoded, so that a message can't
 /// expand to many times its size in memory.

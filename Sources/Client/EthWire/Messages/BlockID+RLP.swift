@@ -1,6 +1,6 @@
-public import Chain
-import Primitives
-public import RLP
+public import StarlingBlocks
+import StarlingPrimitives
+public import StarlingRLP
 
 extension BlockID: RLPEncodable, RLPDecodable {
     /// `[hash, number]`, as in NewBlockHashes.

@@ -1,5 +1,5 @@
-public import Primitives
-import RLP
+public import StarlingPrimitives
+import StarlingRLP
 
 /// The blocks whose bodies and receipts a peer can serve, `earliest ... latest` (EIP-7642).
 public struct BlockRange: Hashable, Sendable {

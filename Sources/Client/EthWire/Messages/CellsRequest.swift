@@ -1,6 +1,6 @@
-package import Chain
-package import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingPrimitives
+import StarlingRLP
 
 /// A GetCells request for the same cell indices of every blob of some transactions (EIP-8070). On the wire it is
 /// `request-id, [hash, …], cells`.

@@ -1,7 +1,7 @@
-package import Chain
-package import DevP2P
-package import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingPrimitives
+import StarlingRLP
 
 /// Cells of blobs (EIP-8070), one group for each transaction, still encoded. On the wire it is
 /// `request-id, [hash, …], [[cell, …], …], cells`.

@@ -1,7 +1,7 @@
-import Chain
-import DevP2P
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingRLP
 
 extension EthMessage {
     /// Decodes a payload, except the items of responses, which are only counted.

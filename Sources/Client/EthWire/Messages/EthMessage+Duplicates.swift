@@ -1,8 +1,8 @@
-import Chain
-package import DevP2P
-import EthCrypto
-import Primitives
-import RLP
+import StarlingBlocks
+package import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 
 // The keys of transactions in a connection's `DuplicateFilter` are the first eight bytes of their hashes.
 extension EthMessage {

@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 extension EthMessage {
     /// Appends the payload, which is one list. The message must belong to the version: a Status of eth/68 has no

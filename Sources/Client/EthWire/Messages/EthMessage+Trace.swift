@@ -1,6 +1,6 @@
-package import Chain
-import DevP2P
-package import Primitives
+package import StarlingBlocks
+import StarlingDevP2P
+package import StarlingPrimitives
 
 extension EthMessage {
     package static func traceName(of id: UInt8) -> String? { traceName(ofCase: EthMessageID(rawValue: id)) }

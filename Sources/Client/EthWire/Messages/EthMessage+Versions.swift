@@ -1,5 +1,5 @@
-package import DevP2P
-package import RLP
+package import StarlingDevP2P
+package import StarlingRLP
 
 /// The encoding in each version.
 extension EthMessage: VersionedMessage {

@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// A message of `eth` (devp2p's caps/eth.md), for all versions implemented; its encoding depends on the version.
 ///

@@ -1,4 +1,4 @@
-import DevP2P
+import StarlingDevP2P
 
 /// The message ids of `eth` (devp2p's caps/eth.md). 0x0b ... 0x0e are unused; 0x0d and 0x0e were GetNodeData and
 /// NodeData.

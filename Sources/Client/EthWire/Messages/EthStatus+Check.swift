@@ -1,5 +1,5 @@
-package import Chain
-package import DevP2P
+package import StarlingBlocks
+package import StarlingDevP2P
 
 /// Why a peer's Status ends the session. The cases are in the order of the checks, which is go-ethereum's.
 package enum StatusRefusal: Error, Hashable, Sendable {

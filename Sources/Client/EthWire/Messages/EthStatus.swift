@@ -1,6 +1,6 @@
-public import Chain
-public import Primitives
-public import RLP
+public import StarlingBlocks
+public import StarlingPrimitives
+public import StarlingRLP
 
 /// The first message on each side: the sender's chain and head (EIP-2364, EIP-7642).
 public struct EthStatus: Hashable, Sendable {

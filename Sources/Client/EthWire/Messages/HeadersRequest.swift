@@ -1,5 +1,5 @@
-package import Primitives
-package import RLP
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// The headers that GetBlockHeaders requests: `[start, limit, skip, reverse]`.
 package struct HeadersRequest: Hashable, Sendable {

@@ -1,6 +1,6 @@
-package import Chain
-package import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingPrimitives
+import StarlingRLP
 
 /// Transactions that the sender has: `[types, [size, …], [hash, …]]` in NewPooledTransactionHashes (EIP-5793), followed by the
 /// cells from eth/72 on (EIP-8070).

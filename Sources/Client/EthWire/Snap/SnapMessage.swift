@@ -1,6 +1,6 @@
-package import DevP2P
-package import Primitives
-package import RLP
+package import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// The message ids of `snap` (devp2p's caps/snap.md, EIP-8189).
 package enum SnapMessageID: UInt8, CaseIterable, Hashable, Sendable {

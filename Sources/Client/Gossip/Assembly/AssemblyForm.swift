@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// One peer's encoding of a block (its *form*), with the transactions that have been found for it.
 ///

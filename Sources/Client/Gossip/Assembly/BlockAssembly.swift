@@ -1,6 +1,6 @@
-package import DevP2P
-package import Primitives
-package import SansIO
+package import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// Assembles blocks from the compact blocks (`AssemblyForm`) that peers have sent. It requests missing transactions
 /// from the sender of each form, and the whole block once a form has proved invalid.

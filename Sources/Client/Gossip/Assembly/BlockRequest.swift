@@ -1,5 +1,5 @@
-import DevP2P
-import Primitives
+import StarlingDevP2P
+import StarlingPrimitives
 
 /// A request to a peer for a block or parts of it.
 struct BlockRequest: Sendable {

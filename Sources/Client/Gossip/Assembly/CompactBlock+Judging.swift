@@ -1,7 +1,7 @@
-import Chain
-import EthWire
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
 
 extension CompactBlock {
     /// Whether this is a valid encoding of `block`: the short ids, the prefilled transactions and the rest of the body

@@ -1,8 +1,8 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
 
 /// One peer's compact block, with the transactions found for its short ids.
 struct CompactForm: AssemblyForm {

@@ -1,6 +1,6 @@
-package import DevP2P
-package import Primitives
-import SansIO
+package import StarlingDevP2P
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// A block that is being assembled: the forms that peers have sent, and the requests for what they lack.
 ///

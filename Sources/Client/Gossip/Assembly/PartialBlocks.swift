@@ -1,6 +1,6 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The blocks that are being assembled, in the order of their arrival. Bounded in bytes; the caller bounds the number
 /// of forms per peer, and thereby their total number.

@@ -1,6 +1,6 @@
 import DequeModule
-package import Primitives
-package import SansIO
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// How and when a block reached this node, to measure propagation.
 package struct BlockArrival: Hashable, Sendable {

@@ -1,9 +1,9 @@
-package import Chain
-package import DevP2P
-import EthWire
-package import Primitives
-import SansIO
-import Topics
+package import StarlingBlocks
+package import StarlingDevP2P
+import StarlingEthWire
+package import StarlingPrimitives
+import StarlingSansIO
+import StarlingTopics
 
 // Blocks from peers.
 extension BlockGossip {

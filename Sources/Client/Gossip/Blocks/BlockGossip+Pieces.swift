@@ -1,7 +1,7 @@
-package import Chain
-package import DevP2P
-package import Primitives
-package import Topics
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingTopics
 
 // Blocks that travel over `st.piece/1`. Such a block changes no state here until its header and body are validated.
 extension BlockGossip {

@@ -1,8 +1,8 @@
-package import Chain
-package import DevP2P
-package import Primitives
-package import SansIO
-import Topics
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingSansIO
+import StarlingTopics
 
 // Input from the owner.
 extension BlockGossip {

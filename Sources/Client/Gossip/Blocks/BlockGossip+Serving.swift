@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
-import Topics
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingTopics
 
 // Peers' requests for whole blocks and for their transactions.
 extension BlockGossip {

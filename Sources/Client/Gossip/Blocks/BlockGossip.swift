@@ -1,9 +1,9 @@
-package import Chain
-package import DevP2P
-import EthWire
-package import Primitives
-import SansIO
-package import Topics
+package import StarlingBlocks
+package import StarlingDevP2P
+import StarlingEthWire
+package import StarlingPrimitives
+import StarlingSansIO
+package import StarlingTopics
 
 /// `blocks/1`: block gossip over a mesh of the peers that share the capability (docs/specs/blocks-1.md).
 ///

@@ -1,6 +1,6 @@
-import Chain
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The limits and timeouts of block gossip, in addition to those of the mesh (`TopicLimits`).
 package struct BlockGossipLimits: Hashable, Sendable {

@@ -1,7 +1,7 @@
-package import Chain
-package import DevP2P
-import Primitives
-import RLP
+package import StarlingBlocks
+package import StarlingDevP2P
+import StarlingPrimitives
+import StarlingRLP
 
 /// A block as a payload of `st.piece/1`: the proposer's compact block, which all nodes forward unchanged.
 ///

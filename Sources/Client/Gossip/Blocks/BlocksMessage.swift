@@ -1,9 +1,9 @@
-package import Chain
-package import DevP2P
-package import EthWire
-package import Primitives
-package import RLP
-package import Topics
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+package import StarlingPrimitives
+package import StarlingRLP
+package import StarlingTopics
 
 /// The messages of `blocks/1` (docs/specs/blocks-1.md).
 ///

@@ -1,7 +1,7 @@
-package import Chain
-import EthWire
-package import Primitives
-package import RLP
+package import StarlingBlocks
+import StarlingEthWire
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// A block without the transactions that the receiver probably has: most are given by short ids, as in BIP 152.
 ///

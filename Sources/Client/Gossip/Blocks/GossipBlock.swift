@@ -1,7 +1,7 @@
-package import Chain
-import EthWire
-package import Primitives
-package import RLP
+package import StarlingBlocks
+import StarlingEthWire
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// A block with the total difficulty of the chain that ends with it: `[block, total-difficulty]`.
 package struct GossipBlock: Sendable {

@@ -1,6 +1,6 @@
-import Chain
-import DevP2P
-import Primitives
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
 
 /// The newest complete blocks, held for relaying and for requests. Bounded in number and bytes.
 struct HeldBlocks: Sendable {

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// Computes short transaction ids: SipHash-2-4 with a key made of the block's hash and the sender's nonce, truncated to
 /// 48 bits.

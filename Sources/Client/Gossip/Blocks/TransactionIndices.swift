@@ -1,5 +1,5 @@
-import EthWire
-import RLP
+import StarlingEthWire
+import StarlingRLP
 
 /// Indices of transactions in a block, for a request: ascending, two bytes each, big-endian.
 package struct TransactionIndices: Hashable, Sendable {

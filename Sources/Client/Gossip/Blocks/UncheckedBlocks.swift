@@ -1,5 +1,5 @@
-import DevP2P
-import Primitives
+import StarlingDevP2P
+import StarlingPrimitives
 
 /// Large compact blocks whose headers haven't been checked yet. Matching many short ids with the pool takes far longer
 /// than checking a seal, and anybody can forge a header.

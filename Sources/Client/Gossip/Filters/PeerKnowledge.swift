@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Records which peers know which transactions: one row per transaction, with two bits per peer.
 ///

@@ -1,5 +1,5 @@
-import DevP2P
-import Primitives
+import StarlingDevP2P
+import StarlingPrimitives
 
 /// Chooses the peers that get a transaction in full (a *push*), while the others get only its hash. These are the
 /// roughly sqrt(n) peers with the lowest keyed hash of (this node, the peer, a topic).

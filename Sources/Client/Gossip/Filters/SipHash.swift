@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// SipHash-2-4 (Aumasson and Bernstein, 2012): a keyed hash, so that nobody outside can choose inputs that collide or
 /// that sort first.

@@ -1,5 +1,5 @@
-import Chain
-package import Primitives
+import StarlingBlocks
+package import StarlingPrimitives
 
 extension LocalTransactions {
     /// Drops the pooled and parked transactions of all senders that aren't allowed, and reports the local ones.

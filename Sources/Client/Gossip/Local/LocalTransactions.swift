@@ -1,7 +1,7 @@
-package import Chain
 import DequeModule
-package import Primitives
-package import SansIO
+package import StarlingBlocks
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// Tracks each local transaction (one submitted to this node directly) until it is mined, replaced or dropped.
 ///

@@ -1,7 +1,7 @@
-package import Chain
 import DequeModule
-package import Primitives
-import SansIO
+package import StarlingBlocks
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// The local transactions that wait outside the pool, by sender and nonce.
 ///

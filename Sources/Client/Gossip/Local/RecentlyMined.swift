@@ -1,6 +1,6 @@
-import Chain
 import DequeModule
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// The data of mined transactions that the node keeps until their blocks are final, so that a reorganization loses nothing:
 /// which of them are local, and the blob sidecars, which blocks don't contain.

@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// The status of a transaction.
 package enum TransactionStatus: Hashable, Sendable {

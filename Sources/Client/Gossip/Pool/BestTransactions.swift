@@ -1,6 +1,6 @@
-import Chain
-package import Primitives
-import SansIO
+import StarlingBlocks
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// Iterates over a pool's ready transactions by descending tip, those of one sender in the order of their nonces.
 ///

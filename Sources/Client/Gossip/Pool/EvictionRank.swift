@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// The order in which a full pool evicts transactions: the lowest rank first.
 ///

@@ -1,5 +1,5 @@
-package import Chain
-import Primitives
+package import StarlingBlocks
+import StarlingPrimitives
 
 /// An EIP-7702 authorization whose signer has been recovered.
 package struct PoolAuthorization: Hashable, Sendable {

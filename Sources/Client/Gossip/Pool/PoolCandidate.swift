@@ -1,6 +1,6 @@
-package import Chain
-public import Primitives
-package import SansIO
+package import StarlingBlocks
+public import StarlingPrimitives
+package import StarlingSansIO
 
 /// The part of a sender's account that the pool needs, in the state of the head block.
 public struct PoolAccount: Hashable, Sendable {

@@ -1,6 +1,6 @@
-public import Chain
-public import Execution
-public import Primitives
+public import StarlingBlocks
+public import StarlingExecution
+public import StarlingPrimitives
 
 /// Why the pool refuses a transaction. The descriptions begin with go-ethereum's words, because tools search for them.
 public enum PoolError: Error, Hashable, Sendable {

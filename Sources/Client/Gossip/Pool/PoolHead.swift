@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 /// The chain data that the pool needs: the rules and prices of the next block.
 package struct PoolHead: Hashable, Sendable {

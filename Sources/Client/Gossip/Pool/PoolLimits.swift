@@ -1,6 +1,6 @@
-import Chain
-import EthWire
-public import Primitives
+import StarlingBlocks
+import StarlingEthWire
+public import StarlingPrimitives
 
 /// The size limits of the pool, and its requirements for a transaction.
 public struct PoolLimits: Hashable, Sendable {

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// The sums and minima over a sender's ready transactions, from the first one up to some nonce.
 ///

@@ -1,6 +1,6 @@
-import Chain
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 
 /// One sender's transactions by nonce: first the ready ones, which can be executed in sequence, then the queued ones.
 struct SenderQueue: Sendable {

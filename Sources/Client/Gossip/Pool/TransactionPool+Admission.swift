@@ -1,6 +1,6 @@
-package import Chain
-package import Primitives
-package import SansIO
+package import StarlingBlocks
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// The changes to the pool by one added transaction.
 package struct PoolAddition: Sendable {

@@ -1,5 +1,5 @@
-package import Chain
-package import Primitives
+package import StarlingBlocks
+package import StarlingPrimitives
 
 extension TransactionPool {
     /// Blobs of the transactions in the pool, by versioned hash.

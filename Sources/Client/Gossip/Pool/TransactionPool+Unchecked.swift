@@ -1,7 +1,7 @@
-package import Chain
-package import DevP2P
-package import Primitives
-package import SansIO
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingSansIO
 
 // Transactions of senders whose accounts aren't known, because the node doesn't have the state of the chain.
 extension TransactionPool {

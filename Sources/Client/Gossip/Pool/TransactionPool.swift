@@ -1,6 +1,6 @@
-import Chain
-package import Primitives
-package import SansIO
+import StarlingBlocks
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// The transactions that no block includes yet.
 ///

@@ -1,6 +1,6 @@
-import Chain
-import EthWire
-import Primitives
+import StarlingBlocks
+import StarlingEthWire
+import StarlingPrimitives
 
 /// The fields of a transaction that decide whether a pool or a block can take it.
 struct TransactionSummary: Sendable {

@@ -1,7 +1,7 @@
-import Chain
-import DevP2P
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The limits for transactions whose senders' accounts aren't known.
 package struct UncheckedLimits: Hashable, Sendable {

@@ -1,6 +1,6 @@
-package import Chain
-import Primitives
-package import SansIO
+package import StarlingBlocks
+import StarlingPrimitives
+package import StarlingSansIO
 
 /// How full a block was and what its transactions paid: enough to tell whether it left out a transaction needlessly.
 package struct BlockUsage: Sendable {

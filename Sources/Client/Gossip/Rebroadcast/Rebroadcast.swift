@@ -1,6 +1,6 @@
-import Chain
-package import Primitives
-import SansIO
+import StarlingBlocks
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// An executable transaction that blocks with spare capacity keep leaving out.
 package struct StalledTransaction: Hashable, Sendable {

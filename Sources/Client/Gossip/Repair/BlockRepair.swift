@@ -1,5 +1,5 @@
-import Chain
-import RLP
+import StarlingBlocks
+import StarlingRLP
 
 /// Erasure-code symbols (*repair symbols*) for a block's transactions. A receiver that lacks any few transactions
 /// recovers them from the symbols, without the round trip per hop that requests would cost.

@@ -1,7 +1,7 @@
 import DequeModule
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Announces transactions by short IDs to peers that share `st.txids/1`, and resolves their IDs (docs/specs/txids-1.md).
 ///

@@ -1,7 +1,7 @@
 import DequeModule
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The state of `st.txids/1` on one connection: the positions and acknowledgements in both directions.
 struct ShortIDLink: Sendable {

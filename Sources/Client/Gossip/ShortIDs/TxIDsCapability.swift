@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// The capability `st.txids/1`, which announces transactions by short IDs (docs/specs/txids-1.md).
 ///

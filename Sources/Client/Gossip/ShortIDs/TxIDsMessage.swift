@@ -1,6 +1,6 @@
-package import DevP2P
-package import Primitives
-package import RLP
+package import StarlingDevP2P
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// The key with which a node's peers compute the short IDs that they announce to it.
 package struct ShortIDSalt: Hashable, Sendable {

@@ -1,5 +1,5 @@
 import DequeModule
-import DevP2P
+import StarlingDevP2P
 
 /// The transactions that wait to be announced to one peer.
 ///

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// Decides when each peer is sent its announcements.
 ///

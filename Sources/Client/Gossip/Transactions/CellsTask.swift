@@ -1,6 +1,6 @@
-package import Chain
-package import EthWire
-import Primitives
+package import StarlingBlocks
+package import StarlingEthWire
+import StarlingPrimitives
 
 /// A request for cells of blobs in the pool (eth/72), to be answered on a worker thread.
 package struct CellsTask: Sendable {

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// The head of a node's chain, as far as it is known.
 package struct ChainPosition: Hashable, Sendable {

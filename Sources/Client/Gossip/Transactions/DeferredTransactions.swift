@@ -1,7 +1,7 @@
 import DequeModule
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The transactions of peers that the pool has refused for now or has evicted, to be fetched again when it can take them.
 ///

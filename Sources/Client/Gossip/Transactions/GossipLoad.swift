@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// Tells an idle node from a busy one, by the rate of new transactions.
 ///

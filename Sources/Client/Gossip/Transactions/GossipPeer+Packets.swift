@@ -1,9 +1,9 @@
-import Chain
 import DequeModule
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 
 // Fills packets from the queues of outgoing transactions.
 extension GossipPeer {

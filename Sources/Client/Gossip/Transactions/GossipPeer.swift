@@ -1,9 +1,9 @@
-import Chain
 import DequeModule
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The state that transaction gossip keeps for a peer.
 struct GossipPeer: Sendable {

@@ -1,9 +1,9 @@
-import Chain
 import DequeModule
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The peers of transaction gossip, ordered by connection id. They can be changed in place, without a copy.
 struct GossipPeers: Sendable {

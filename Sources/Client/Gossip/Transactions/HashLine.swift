@@ -1,5 +1,5 @@
 import DequeModule
-import Primitives
+import StarlingPrimitives
 
 /// A first-in, first-out queue of hashes, some of which may have become invalid. Invalid ones are removed when the
 /// queue is full.

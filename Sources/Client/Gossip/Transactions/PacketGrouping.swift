@@ -1,5 +1,5 @@
-import DevP2P
-import Primitives
+import StarlingDevP2P
+import StarlingPrimitives
 
 /// Groups peers that get the same list of hashes, so that each message is encoded and compressed once.
 struct PacketGrouping {

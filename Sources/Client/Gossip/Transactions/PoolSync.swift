@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// A cursor over the ready and unchecked transactions of a pool, for announcing all of them to one peer (a *pass*).
 ///

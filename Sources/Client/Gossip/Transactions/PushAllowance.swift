@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// Limits the pushes that a peer could mistake for spam. Transactions beyond the limit are announced instead.
 ///

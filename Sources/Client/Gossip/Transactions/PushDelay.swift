@@ -1,4 +1,4 @@
-import EthWire
+import StarlingEthWire
 
 /// How long the node waits for a push after it has heard of a transaction.
 ///

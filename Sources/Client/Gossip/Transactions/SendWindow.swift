@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Flow control towards go-ethereum: limits the unmined transactions that it is sent, so that its pool doesn't overflow.
 ///

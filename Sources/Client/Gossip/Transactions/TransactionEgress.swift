@@ -1,10 +1,10 @@
-import Chain
 import DequeModule
-import DevP2P
-import EthWire
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 
 /// The sending half of transaction gossip: it decides which peer gets which transaction, in what form, and when.
 ///

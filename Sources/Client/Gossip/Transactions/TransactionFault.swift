@@ -1,4 +1,4 @@
-import DevP2P
+import StarlingDevP2P
 
 /// The rules that a peer can break in transaction gossip.
 enum TransactionFault {

@@ -1,8 +1,8 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 
 extension TransactionFetcher {
     struct Wanted: Sendable {

@@ -1,9 +1,9 @@
-import Chain
 import DequeModule
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Fetches announced transactions, each from one peer at a time; the other announcers are alternates (go-ethereum
 /// eth/fetcher/tx_fetcher.go).

@@ -1,8 +1,8 @@
-package import Chain
-import DevP2P
-import EthWire
-package import Primitives
-import SansIO
+package import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+package import StarlingPrimitives
+import StarlingSansIO
 
 // Blob transactions, which eth/72 peers send in parts (EIP-8070).
 extension TransactionGossip {

@@ -1,9 +1,9 @@
-package import Chain
 import DequeModule
-package import DevP2P
-import EthWire
-package import Primitives
-package import SansIO
+package import StarlingBlocks
+package import StarlingDevP2P
+import StarlingEthWire
+package import StarlingPrimitives
+package import StarlingSansIO
 
 // Recovery from temporary refusals here, and from losses at other nodes.
 extension TransactionGossip {

@@ -1,6 +1,6 @@
-package import DevP2P
-import Primitives
-package import SansIO
+package import StarlingDevP2P
+import StarlingPrimitives
+package import StarlingSansIO
 
 // Announcements by short IDs (st.txids/1).
 extension TransactionGossip {

@@ -1,8 +1,8 @@
-import Chain
-package import DevP2P
-package import EthWire
-package import Primitives
-package import SansIO
+import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// Propagates transactions: in full to some of the peers, as hashes to the others. It also fetches announced
 /// transactions.

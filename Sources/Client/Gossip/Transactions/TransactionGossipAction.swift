@@ -1,6 +1,6 @@
-package import Chain
-package import DevP2P
-package import EthWire
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
 
 /// An action that the owner of transaction gossip must perform.
 package enum TransactionGossipAction: Sendable {

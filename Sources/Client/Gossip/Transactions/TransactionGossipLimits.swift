@@ -1,4 +1,4 @@
-import EthWire
+import StarlingEthWire
 
 /// The limits and intervals of transaction gossip. The defaults are go-ethereum's where it has them (eth.md, section
 /// 3).

@@ -1,6 +1,6 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Hides the origin of local transactions, with a Dandelion stem that is one hop long.
 ///

@@ -1,6 +1,6 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The requests for large transactions that can't be served yet, one per peer. After an empty response, the peer would conclude that
 /// this node lacks the transactions, and wouldn't request them again.

@@ -1,8 +1,8 @@
-package import Chain
-package import DevP2P
-package import EthWire
-import Primitives
-package import RLP
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+import StarlingPrimitives
+package import StarlingRLP
 
 /// The messages of `st.bft/1` (docs/specs/bft-1.md). Each is about one message of the consensus engine.
 package struct BFTMessage: CapabilityMessage, Hashable {

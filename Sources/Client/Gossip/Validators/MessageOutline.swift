@@ -1,8 +1,8 @@
-package import Chain
-import EthCrypto
-import EthWire
-import Primitives
-package import RLP
+package import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingPrimitives
+package import StarlingRLP
 
 /// A consensus message whose block's transactions are replaced by the short IDs of compact blocks.
 package struct MessageOutline: Hashable, Sendable {

@@ -1,8 +1,8 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The consensus messages that this node has announced, kept for its peers' requests. Messages that carry the same
 /// block share its transactions.

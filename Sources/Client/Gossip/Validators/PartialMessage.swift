@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// One peer's outline, with the transactions found for it so far.
 struct PartialMessage: Sendable {

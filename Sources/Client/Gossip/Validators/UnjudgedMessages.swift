@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The messages that await the consensus engine's verdict. Above a size limit, the peer with the largest share loses
 /// its oldest message.

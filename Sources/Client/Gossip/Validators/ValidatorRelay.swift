@@ -1,8 +1,8 @@
-package import Chain
-package import DevP2P
-package import Primitives
-import SansIO
-import Topics
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingPrimitives
+import StarlingSansIO
+import StarlingTopics
 
 /// Carries a consensus engine's messages to all validators (docs/specs/bft-1.md). It sits between the engine and the
 /// engine's gossip topic.

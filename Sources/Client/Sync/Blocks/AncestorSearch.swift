@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// Finds the common ancestor of a peer's chain and the local one.
 ///

@@ -1,11 +1,11 @@
-import BlockImport
-import Chain
-import ConsensusPort
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
-import Storage
+import StarlingBlockImport
+import StarlingBlocks
+import StarlingConsensusAPI
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 // Downloads bodies from all peers, and imports complete blocks.
 extension BlockDownloader {

@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 // Downloads headers from the sync peer: first the search for the common ancestor, then batches in order.
 extension BlockDownloader {

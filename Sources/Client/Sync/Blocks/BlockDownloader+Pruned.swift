@@ -1,5 +1,5 @@
-import Chain
-package import SansIO
+import StarlingBlocks
+package import StarlingSansIO
 
 // Blocks whose bodies all peers have pruned. If the planner allows it, they join the chain as verified headers.
 extension BlockDownloader {

@@ -1,8 +1,8 @@
-import Chain
-import DevP2P
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 // Selects the sync peer, and starts and ends sessions.
 extension BlockDownloader {

@@ -1,10 +1,10 @@
-package import BlockImport
-package import Chain
-package import DevP2P
-package import EthWire
-package import Primitives
-package import SansIO
-package import Storage
+package import StarlingBlockImport
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+package import StarlingPrimitives
+package import StarlingSansIO
+package import StarlingStorage
 
 /// Downloads the best chain that peers have.
 ///

@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// The blocks between the last imported one and the last accepted header: linked headers, and their bodies, which
 /// arrive in any order.

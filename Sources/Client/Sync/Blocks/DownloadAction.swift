@@ -1,6 +1,6 @@
-package import Chain
-package import DevP2P
-package import EthWire
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
 
 /// An action for the downloader's owner to perform, in order.
 package enum DownloadAction: Sendable {

@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import KeyValue
-import Primitives
-package import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingStorage
 
 /// Work for a worker thread: reads the store, or decodes and hashes a response.
 ///

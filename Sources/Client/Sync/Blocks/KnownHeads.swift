@@ -1,6 +1,6 @@
-import Chain
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The genesis block and the recent heads of the local chain: peers may announce a block long after others have sent
 /// it.

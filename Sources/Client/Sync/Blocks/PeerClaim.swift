@@ -1,7 +1,7 @@
-package import DevP2P
-import Primitives
-import SansIO
-import Storage
+package import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// The chain that a peer claims to have, and whether following it has led anywhere.
 struct PeerClaim: Sendable {

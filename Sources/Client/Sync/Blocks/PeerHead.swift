@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// The head of a peer's chain, as the peer claims. It is unverified, and only decides which peer to ask.
 public struct PeerHead: Hashable, Sendable {

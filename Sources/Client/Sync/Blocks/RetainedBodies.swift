@@ -1,6 +1,6 @@
-import Chain
 import DequeModule
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// Downloaded bodies whose headers aren't queued, so that switching peers doesn't repeat a slow transfer.
 struct RetainedBodies: Sendable {

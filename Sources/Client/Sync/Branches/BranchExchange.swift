@@ -1,8 +1,8 @@
-import Chain
-package import DevP2P
-package import Primitives
-import SansIO
-package import Storage
+import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingPrimitives
+import StarlingSansIO
+package import StarlingStorage
 
 /// Finds the blocks that neither gossip nor block sync delivers: peers' side branches, and blocks that the consensus
 /// engine needs (docs/specs/tips-1.md). `BlockDownloader` fetches them.

@@ -1,7 +1,7 @@
-import Chain
-package import DevP2P
-import EthWire
-package import RLP
+import StarlingBlocks
+package import StarlingDevP2P
+import StarlingEthWire
+package import StarlingRLP
 
 /// The only message of `st.tips/1`: the last blocks of the sender's recent branches.
 package struct TipsMessage: CapabilityMessage {

@@ -1,4 +1,4 @@
-package import SansIO
+package import StarlingSansIO
 
 extension Downloads {
     /// Removes and returns the actions since the last call. Those for the head and the state come before those of the backfill.

@@ -1,7 +1,7 @@
-package import BlockImport
-package import DevP2P
-package import SansIO
-package import Storage
+package import StarlingBlockImport
+package import StarlingDevP2P
+package import StarlingSansIO
+package import StarlingStorage
 
 // The node's inputs to `BlockDownloader`, which has their documentation.
 extension Downloads {

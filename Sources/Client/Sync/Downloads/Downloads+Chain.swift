@@ -1,7 +1,7 @@
-package import Chain
-package import Primitives
-package import SansIO
-package import Storage
+package import StarlingBlocks
+package import StarlingPrimitives
+package import StarlingSansIO
+package import StarlingStorage
 
 // Which headers, bodies, receipts and access lists are wanted, and how far their downloads are.
 extension Downloads {

@@ -1,7 +1,7 @@
-package import Chain
-package import DevP2P
-package import SansIO
-import Storage
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingSansIO
+import StarlingStorage
 
 // Performs the state work of a `SyncPlan`: chooses the pivot, asks whether peers serve its state, and downloads it.
 extension Downloads {

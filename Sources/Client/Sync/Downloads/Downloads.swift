@@ -1,6 +1,6 @@
-package import DevP2P
-package import EthWire
-package import SansIO
+package import StarlingDevP2P
+package import StarlingEthWire
+package import StarlingSansIO
 
 /// All of a node's downloaders, for the chain and the state, and the one scheduler that they share.
 ///

@@ -1,4 +1,4 @@
-import DevP2P
+import StarlingDevP2P
 
 // Converts each downloader's actions.
 extension DownloadsAction {

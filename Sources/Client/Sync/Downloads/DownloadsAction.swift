@@ -1,7 +1,7 @@
-package import Chain
-package import DevP2P
-package import EthWire
-package import Storage
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+package import StarlingStorage
 
 /// An action of any downloader, for the owner of `Downloads` to perform.
 package indirect enum DownloadsAction: Sendable {

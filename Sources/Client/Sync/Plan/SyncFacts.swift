@@ -1,5 +1,5 @@
-package import SansIO
-package import Storage
+package import StarlingSansIO
+package import StarlingStorage
 
 /// The input of `SyncPlan`: the options, what is stored, what is trusted, and what peers offer.
 package struct SyncFacts: Sendable {

@@ -1,4 +1,4 @@
-import Storage
+import StarlingStorage
 
 /// The sync planner: a pure function from `SyncFacts` to the next work and a status.
 ///

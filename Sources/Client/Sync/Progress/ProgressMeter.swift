@@ -1,5 +1,5 @@
 import DequeModule
-package import SansIO
+package import StarlingSansIO
 
 /// Measures the rate of a download over the last minute.
 ///

@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// The download progress of one kind of data.
 public struct SyncPhase: Hashable, Sendable {

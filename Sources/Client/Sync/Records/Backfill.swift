@@ -1,6 +1,6 @@
-import KeyValue
-package import SansIO
-import Storage
+import StarlingKeyValue
+package import StarlingSansIO
+import StarlingStorage
 
 /// Decides which history the downloads fetch, newest first, independently of the blocks at the head: the bodies and receipts
 /// of a gap, and the access lists of recent blocks that an executing node has skipped.

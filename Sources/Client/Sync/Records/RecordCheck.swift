@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import EthWire
-import KeyValue
-import Primitives
-import Storage
-import Trie
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTrie
 
 /// Checks a response with bodies, receipts or access lists, and stores those that belong to requested blocks.
 ///

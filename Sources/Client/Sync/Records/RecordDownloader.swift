@@ -1,10 +1,10 @@
-package import Chain
 import DequeModule
-package import DevP2P
-package import EthWire
-import Primitives
-package import SansIO
-import Storage
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+import StarlingPrimitives
+package import StarlingSansIO
+import StarlingStorage
 
 /// Downloads bodies, receipts or access lists of blocks whose headers are known.
 ///

@@ -1,10 +1,10 @@
-package import Chain
-package import EthWire
-import KeyValue
-import Primitives
-package import RLP
-import SansIO
-import Storage
+package import StarlingBlocks
+package import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
 /// The records of a block that its header commits to, so that any peer can send them.
 package enum RecordKind: Sendable {

@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-package import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingStorage
 
 /// Work for a worker thread: looks up blocks without a record, or checks and stores records.
 ///

@@ -1,7 +1,7 @@
-import Chain
-import Primitives
-import RLP
-import Trie
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTrie
 
 /// Matches the items of a response to the requested blocks by the commitments in their headers.
 ///

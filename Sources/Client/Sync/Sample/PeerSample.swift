@@ -1,9 +1,9 @@
-package import Chain
-package import DevP2P
-package import EthWire
-import KeyValue
-import Primitives
-import Storage
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// Fetches a little of everything that a snap sync needs from one peer, and verifies it as a sync does.
 ///

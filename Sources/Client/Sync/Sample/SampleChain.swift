@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// The part of a peer's chain that a `PeerSample` has verified. It is kept in memory, and checked by the jobs of a sync.
 struct SampleChain: Sendable {

@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
 /// A request to a peer, from when it is sent until its response has been checked.
 struct DownloadRequest: Sendable {

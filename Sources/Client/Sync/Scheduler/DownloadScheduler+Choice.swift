@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 // Chooses the peer for the next request, and the requests that other peers take over.
 extension DownloadScheduler {

@@ -1,6 +1,6 @@
-package import DevP2P
-import EthWire
-import SansIO
+package import StarlingDevP2P
+import StarlingEthWire
+import StarlingSansIO
 
 /// The peers and the pending requests of all downloads. It decides whom to ask and when to ask another
 /// (`DownloadScheduler+Choice.swift`); downloaders only say what is missing, and check what arrives.

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// Knows which data of some kinds is missing, and checks it when it arrives. The shared scheduler does the rest.
 protocol Downloader {

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// What one peer is asked for, how fast it delivers, and why it is paused.
 package struct PeerDownload: Hashable, Sendable {

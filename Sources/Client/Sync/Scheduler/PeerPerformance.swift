@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// How one peer serves one kind of request.
 struct PeerPerformance: Sendable {

@@ -1,8 +1,8 @@
-package import Chain
-package import EthWire
-package import KeyValue
-import Primitives
-import Storage
+package import StarlingBlocks
+package import StarlingEthWire
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 extension ChainServer {
     /// The maximum number of steps outside the canonical chain for one response (go-ethereum's `maxNonCanonical`).

@@ -1,10 +1,10 @@
-package import Chain
-package import ConsensusPort
-package import EthWire
-package import KeyValue
-package import Primitives
-import RLP
-package import Storage
+package import StarlingBlocks
+package import StarlingConsensusAPI
+package import StarlingEthWire
+package import StarlingKeyValue
+package import StarlingPrimitives
+import StarlingRLP
+package import StarlingStorage
 
 /// Responds to GetBlockHeaders, GetBlockBodies, GetReceipts and GetBlockAccessLists.
 ///

@@ -1,10 +1,10 @@
-package import Chain
 import DequeModule
-package import EthWire
-package import KeyValue
-import Primitives
-import RLP
-package import Storage
+package import StarlingBlocks
+package import StarlingEthWire
+package import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+package import StarlingStorage
 
 /// An in-memory cache of the newest headers, for serving peers' requests.
 ///

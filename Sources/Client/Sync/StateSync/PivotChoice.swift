@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// Decides when the pivot moves, and where to.
 struct PivotChoice: Sendable {

@@ -1,6 +1,6 @@
-package import DevP2P
-package import EthWire
-import SansIO
+package import StarlingDevP2P
+package import StarlingEthWire
+import StarlingSansIO
 
 /// The `snap` capability: serves peers' state requests, and emits their responses as events.
 package struct SnapSessions: Capability {

@@ -1,9 +1,9 @@
-import Chain
-package import EthWire
-import Primitives
-import RLP
-package import Storage
-import Trie
+import StarlingBlocks
+package import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+package import StarlingStorage
+import StarlingTrie
 
 /// Responds to `snap` requests from a snapshot of the store, so concurrent imports don't affect what it reads.
 ///

@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// Adds headers to the trusted chain, each the parent of the one before, until they link to a known block.
 struct HeaderLinker {

@@ -1,6 +1,6 @@
-import Chain
-import DevP2P
-import EthWire
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
 
 /// The sliding window of headers that are in flight, or received and not yet stored: contiguous ranges (parts), the
 /// highest first. They arrive from several peers in any order, and are linked from the top.

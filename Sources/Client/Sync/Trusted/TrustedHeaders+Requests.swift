@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-package import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+package import StarlingSansIO
+import StarlingStorage
 
 // Assigns header requests to peers.
 extension TrustedHeaders {

@@ -1,9 +1,9 @@
-package import Chain
-package import DevP2P
-package import EthWire
-package import Primitives
-package import SansIO
-package import Storage
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+package import StarlingPrimitives
+package import StarlingSansIO
+package import StarlingStorage
 
 /// Downloads the headers that lead to a trusted block: from that block backwards, until they meet the local chain.
 ///

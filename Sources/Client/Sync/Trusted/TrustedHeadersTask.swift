@@ -1,11 +1,11 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import KeyValue
-import Primitives
-import RLP
-package import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+package import StarlingStorage
 
 /// Work for a worker thread: looks for a trusted block in the store, or checks headers that lead to it and stores them.
 ///

@@ -1,4 +1,4 @@
-public import NodeRecord
+public import StarlingNodeRecord
 
 /// A filter that decides from a node's record (ENR) whether to dial it, for example by its chain or protocols.
 ///

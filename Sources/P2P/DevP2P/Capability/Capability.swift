@@ -1,4 +1,4 @@
-public import NodeRecord
+public import StarlingNodeRecord
 
 /// A devp2p subprotocol: its state and its event handlers. Conform to this protocol to write your own.
 ///

@@ -1,7 +1,7 @@
-public import KeyValue
-public import NodeRecord
-public import Primitives
-public import SansIO
+public import StarlingKeyValue
+public import StarlingNodeRecord
+public import StarlingPrimitives
+public import StarlingSansIO
 
 /// A capability's interface to the node for the duration of one call.
 ///

@@ -1,4 +1,4 @@
-public import SansIO
+public import StarlingSansIO
 
 /// Hosts one capability: decodes its messages, calls it, and collects its effects.
 ///

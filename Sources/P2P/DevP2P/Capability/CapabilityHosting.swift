@@ -1,4 +1,4 @@
-public import SansIO
+public import StarlingSansIO
 
 /// A host: the object through which the node calls capabilities.
 ///

@@ -1,4 +1,4 @@
-public import RLP
+public import StarlingRLP
 
 /// The messages of a capability that has one version; usually an enum with a case for each message.
 public protocol CapabilityMessage: VersionedMessage {

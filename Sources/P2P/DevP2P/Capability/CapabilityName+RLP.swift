@@ -1,4 +1,4 @@
-public import RLP
+public import StarlingRLP
 
 extension CapabilityName: RLPEncodable, RLPDecodable {
     /// A list of name and version, as in Hello.

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Name and version of a capability, such as `eth/69`.
 ///

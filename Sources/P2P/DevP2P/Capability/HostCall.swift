@@ -1,4 +1,4 @@
-public import NodeRecord
+public import StarlingNodeRecord
 
 /// A call from the node to a host, represented as a value so that the node can call hosts of any type.
 public enum HostCall: Sendable {

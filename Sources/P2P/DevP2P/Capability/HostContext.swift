@@ -1,6 +1,6 @@
-public import KeyValue
-package import Primitives
-public import SansIO
+public import StarlingKeyValue
+package import StarlingPrimitives
+public import StarlingSansIO
 
 /// The node state that a host can access during one call, and the effects that the call produces.
 public struct HostContext<Event: Sendable>: Sendable {

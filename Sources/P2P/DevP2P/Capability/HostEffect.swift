@@ -1,5 +1,5 @@
-public import NodeRecord
-public import Primitives
+public import StarlingNodeRecord
+public import StarlingPrimitives
 
 /// An action that a host requests from the node.
 ///

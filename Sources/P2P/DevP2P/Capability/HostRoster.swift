@@ -1,5 +1,5 @@
 public import DequeModule
-public import SansIO
+public import StarlingSansIO
 
 /// The capability indices, deadlines and pending effects of several hosts: those of a node, or those of a chain.
 ///

@@ -1,4 +1,4 @@
-public import SansIO
+public import StarlingSansIO
 public import Synchronization
 
 /// The running jobs of one owner, each with a slot for its result. Results stay typed, while the node and the driver

@@ -1,5 +1,5 @@
-import RLP
-import RLPx
+import StarlingRLP
+import StarlingRLPx
 
 extension OutboundMessage {
     /// Encodes and compresses a message of a capability that has one version.

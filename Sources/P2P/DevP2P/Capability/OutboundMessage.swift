@@ -1,4 +1,4 @@
-import RLPx
+import StarlingRLPx
 
 /// A message ready for a connection: encoded and compressed, not yet framed.
 ///

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// A connected peer that shares a capability with this node.
 ///

@@ -1,4 +1,4 @@
-public import SansIO
+public import StarlingSansIO
 
 /// The pending requests of a capability: ids, one deadline for each, a maximum per peer and in total.
 ///

@@ -1,4 +1,4 @@
-public import SansIO
+public import StarlingSansIO
 
 /// A `RequestTable` that also measures how well each peer responds. Use it in any capability that sends requests.
 ///

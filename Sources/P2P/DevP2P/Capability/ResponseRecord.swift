@@ -1,4 +1,4 @@
-package import SansIO
+package import StarlingSansIO
 
 /// The latency, success rate and throughput of one peer's responses to recent requests.
 public struct ResponseRecord: Sendable {

@@ -1,4 +1,4 @@
-public import SansIO
+public import StarlingSansIO
 
 /// A job that builds a response for a peer. The node runs it as soon as the upload budget allows.
 public struct ServingJob: Sendable {

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// An application-level request received over discv5 (TALKREQ). The sender need not be a peer, and may be on another
 /// chain.

@@ -1,4 +1,4 @@
-public import RLP
+public import StarlingRLP
 
 /// The messages of a capability that has several versions: one type for all, whose encoding depends on the version
 /// negotiated with the peer. A capability with one version uses `CapabilityMessage`.

@@ -1,4 +1,4 @@
-public import RLP
+public import StarlingRLP
 
 /// Why a payload is not a valid message of its capability.
 public enum WireError: Error, Hashable, Sendable {

@@ -1,4 +1,4 @@
-import RLPx
+import StarlingRLPx
 
 /// The first phase of a connection, in which both ends prove their node keys.
 enum Authentication: Sendable {

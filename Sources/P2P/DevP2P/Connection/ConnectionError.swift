@@ -1,5 +1,5 @@
-public import RLP
-public import RLPx
+public import StarlingRLP
+public import StarlingRLPx
 
 /// A peer's violation of the RLPx transport or the devp2p base protocol.
 public enum ConnectionError: Error, Hashable, Sendable {

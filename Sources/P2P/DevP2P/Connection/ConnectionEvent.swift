@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// The events of a connection, in the order `identified`, `ready`, messages, `closed`.
 ///

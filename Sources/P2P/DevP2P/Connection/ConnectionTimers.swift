@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// The deadlines of one connection.
 struct ConnectionTimers: Sendable {

@@ -1,4 +1,4 @@
-package import SansIO
+package import StarlingSansIO
 
 /// The gossip items that a connection has sent within the last second.
 ///

@@ -1,7 +1,7 @@
-import Primitives
-import RLP
-import RLPx
-package import SansIO
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRLPx
+package import StarlingSansIO
 
 extension PeerConnection {
     /// Processes bytes from the peer, in chunks of any size. After the end of the connection they are dropped.

@@ -1,5 +1,5 @@
-import RLPx
-package import SansIO
+import StarlingRLPx
+package import StarlingSansIO
 
 extension PeerConnection {
     /// Frames messages, in order. Messages of a capability that the peer doesn't share are dropped, and so are all

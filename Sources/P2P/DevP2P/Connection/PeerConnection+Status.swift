@@ -1,4 +1,4 @@
-package import SansIO
+package import StarlingSansIO
 
 extension PeerConnection {
     /// The properties that a driver checks after each call.

@@ -1,7 +1,7 @@
-package import EthCrypto
-package import Primitives
-import RLPx
-package import SansIO
+package import StarlingEthCrypto
+package import StarlingPrimitives
+import StarlingRLPx
+package import StarlingSansIO
 
 /// One end of a devp2p connection, from the key exchange to Disconnect: bytes in, events out; messages in, bytes out.
 ///

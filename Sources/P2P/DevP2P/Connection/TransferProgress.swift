@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// Detects that a peer's frames are arriving slowly but steadily, so that a large message on a slow link doesn't cause
 /// a timeout.

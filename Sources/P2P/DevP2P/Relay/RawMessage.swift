@@ -1,4 +1,4 @@
-package import RLP
+package import StarlingRLP
 
 /// A message whose content this node doesn't interpret: an id and one RLP item.
 package struct RawMessage: CapabilityMessage, Hashable {

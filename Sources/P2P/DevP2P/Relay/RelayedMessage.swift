@@ -1,4 +1,4 @@
-public import RLP
+public import StarlingRLP
 
 /// A message with its uncompressed payload size, so that queues for slow programs can be bounded in bytes.
 public struct RelayedMessage<Content: CapabilityMessage>: CapabilityMessage {

@@ -1,4 +1,4 @@
-public import RLP
+public import StarlingRLP
 
 /// The message type of a capability without messages, which uses topics only.
 ///

@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// The name of a topic: at most 64 bytes, agreed on by all nodes that use it.
 ///

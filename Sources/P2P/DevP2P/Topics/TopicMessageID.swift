@@ -1,4 +1,4 @@
-public import Primitives
+public import StarlingPrimitives
 
 /// The id of a topic's message: the first 16 bytes of a collision-resistant hash.
 ///

@@ -1,4 +1,4 @@
-import RLP
+import StarlingRLP
 
 /// Codes and payloads of the base protocol `p2p`, which precedes all capabilities.
 enum BaseMessage {

@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 /// The first message of the base protocol, each way (rlpx.md of the devp2p specification, "Hello (0x00)").
 struct Hello {

@@ -1,4 +1,4 @@
-import RLP
+import StarlingRLP
 
 /// The decoded content of a frame on a ready connection.
 enum InboundMessage {

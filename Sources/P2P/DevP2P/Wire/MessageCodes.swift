@@ -1,4 +1,4 @@
-import RLPx
+import StarlingRLPx
 
 /// The message codes of the shared capabilities on one connection (rlpx.md, "Message ID-based Multiplexing").
 ///

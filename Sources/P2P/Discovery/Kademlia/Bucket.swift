@@ -1,5 +1,5 @@
-import NodeRecord
-import Primitives
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// The entries of one range of distances, and their replacements.
 ///

@@ -1,5 +1,5 @@
-package import NodeRecord
-package import Primitives
+package import StarlingNodeRecord
+package import StarlingPrimitives
 
 extension KademliaTable {
     /// The entries nearest to `target` that support a protocol version, nearest first, whether live or not.

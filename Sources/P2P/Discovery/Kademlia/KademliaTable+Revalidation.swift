@@ -1,6 +1,6 @@
-package import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 extension KademliaTable {
     /// The time of the next liveness check; nil while the table is empty.

@@ -1,6 +1,6 @@
-package import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// The table of known nodes, by distance from this node, with the structure and limits of go-ethereum's `table.go`.
 ///

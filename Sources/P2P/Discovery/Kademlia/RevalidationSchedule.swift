@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The schedule of liveness checks: a fast list for unverified nodes and those that failed their last check, and a slow
 /// list for the others.

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Counts addresses by `Subnet`, with at most `limit` of each.
 ///

@@ -1,4 +1,4 @@
-package import NodeRecord
+package import StarlingNodeRecord
 
 /// A node in the table, with the results of its liveness checks.
 package struct TableEntry: Hashable, Sendable {

@@ -1,5 +1,5 @@
-package import NodeRecord
-package import Primitives
+package import StarlingNodeRecord
+package import StarlingPrimitives
 
 /// A position in a Kademlia key space.
 package protocol LookupKey: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// When to start lookups: immediately at the start, every half second while they find nodes for a sparse table, and
 /// with growing pauses after that.

@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The node IDs that the owner wants to dial, and the addresses that other nodes have reported for them.
 struct NodeSearches: Sendable {

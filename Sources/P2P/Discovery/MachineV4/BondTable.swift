@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// The endpoint proofs of discv4, in both directions.
 ///

@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Handling of received packets.
 extension DiscoveryV4 {

@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Pings and queries that this node sends.
 extension DiscoveryV4 {

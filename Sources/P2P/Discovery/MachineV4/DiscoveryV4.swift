@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The discv4 side of `NodeDiscovery`: packets, endpoint proofs and queries (discv4.md, EIP-868).
 ///

@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The pending requests, by their request ids.
 ///

@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// A request to a peer, until the last packet of its response.
 struct CallV5: Sendable {

@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The discv5 side of `NodeDiscovery`: sessions, requests and their responses (discv5-wire.md, discv5-theory.md).
 ///

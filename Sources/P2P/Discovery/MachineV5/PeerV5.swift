@@ -1,5 +1,5 @@
-import NodeRecord
-import Primitives
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// A node at an endpoint, which identifies a session. A different port needs a new handshake.
 struct PeerV5: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// A FINDNODE request from a peer.
 struct RecordRequest: Sendable {

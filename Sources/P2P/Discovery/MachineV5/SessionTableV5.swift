@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The sessions with peers. The least recently used ones are evicted; an evicted session costs one handshake.
 ///

@@ -1,6 +1,6 @@
-import EthCrypto
-import NodeRecord
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingSansIO
 
 /// The keys that this node shares with a peer.
 struct SessionV5: Sendable {

@@ -1,5 +1,5 @@
-import NodeRecord
-import Primitives
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// A second endpoint at which a table entry has responded, and the record sequence number in that response. See
 /// `NodeDiscovery.rivals`.

@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The nodes that discovery has heard of, but hasn't yet verified and reported to its owner.
 ///

@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Rate-limits unsolicited packets to addresses at which no node has responded yet.
 ///

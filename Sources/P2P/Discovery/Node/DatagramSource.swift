@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The key for per-sender limits: an IPv4 address, or an IPv6 /64, which a single host may control. On local networks
 /// each port counts separately.

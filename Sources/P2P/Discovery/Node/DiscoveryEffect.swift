@@ -1,5 +1,5 @@
-package import NodeRecord
-package import Primitives
+package import StarlingNodeRecord
+package import StarlingPrimitives
 
 /// A request or notification from `NodeDiscovery` to its owner.
 package enum DiscoveryEffect: Hashable, Sendable {

@@ -1,5 +1,5 @@
-import NodeRecord
-import Primitives
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// An event that `DiscoveryV4` or `DiscoveryV5` reports to its owner.
 enum DiscoveryOutcome: Sendable {

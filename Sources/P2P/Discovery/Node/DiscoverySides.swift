@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The state machines, or *sides*, of the protocol versions that a node runs on one port.
 struct DiscoverySides: Sendable {

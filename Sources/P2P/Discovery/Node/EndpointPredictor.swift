@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Learns this node's external endpoint from *statements*: the endpoints that peers report in their pongs
 /// (go-ethereum's `netutil.IPTracker`).

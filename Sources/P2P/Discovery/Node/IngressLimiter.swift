@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Limits the work that others can cause: key recoveries, before the signer of a datagram is known, and responses, once
 /// it is known.

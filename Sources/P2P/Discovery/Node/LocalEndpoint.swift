@@ -1,6 +1,6 @@
-import NodeRecord
-package import Primitives
-import SansIO
+import StarlingNodeRecord
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// The endpoint that this node advertises for each address family. In order of precedence, it comes from a port
 /// mapping, from peers' statements (`EndpointPredictor`), from a provisional address, or from the configuration.

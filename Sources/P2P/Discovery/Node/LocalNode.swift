@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The local node's record, its advertised endpoint, and the wall clock for packet expirations.
 struct LocalNode: Sendable {

@@ -1,6 +1,6 @@
-import NodeRecord
-package import Primitives
-import SansIO
+import StarlingNodeRecord
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// Restricts the exchange of addresses to the members of a permissioned network.
 ///

@@ -1,6 +1,6 @@
-import NodeRecord
-package import Primitives
-import SansIO
+import StarlingNodeRecord
+package import StarlingPrimitives
+import StarlingSansIO
 
 // Verified nodes are announced to the owner, with their records.
 extension NodeDiscovery {

@@ -1,7 +1,7 @@
-import EthCrypto
-package import NodeRecord
-package import Primitives
-package import SansIO
+import StarlingEthCrypto
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 // Lookups, and verification of the nodes that they find.
 extension NodeDiscovery {

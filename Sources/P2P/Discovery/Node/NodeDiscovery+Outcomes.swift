@@ -1,6 +1,6 @@
-package import NodeRecord
-import Primitives
-package import SansIO
+package import StarlingNodeRecord
+import StarlingPrimitives
+package import StarlingSansIO
 
 // Applies each `DiscoveryOutcome` to the table and the local record, and emits effects for the owner.
 extension NodeDiscovery {

@@ -1,6 +1,6 @@
-package import NodeRecord
-import Primitives
-package import SansIO
+package import StarlingNodeRecord
+import StarlingPrimitives
+package import StarlingSansIO
 
 // Network changes, NAT traversal and the advertised endpoint.
 extension NodeDiscovery {

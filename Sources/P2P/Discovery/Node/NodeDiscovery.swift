@@ -1,7 +1,7 @@
-package import EthCrypto
-package import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingEthCrypto
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// The node discovery state machine: the table, the lookups and the node's own record, shared by discv4 and discv5.
 ///

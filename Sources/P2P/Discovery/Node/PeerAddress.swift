@@ -1,5 +1,5 @@
-import NodeRecord
-import Primitives
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// A node at an IP address: the subject of an endpoint proof.
 ///

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The data that a query requests.
 enum QueryKind: Hashable, Sendable {

@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The nodes whose records are to be fetched, each of them once.
 struct RecordFetchQueue: Sendable {

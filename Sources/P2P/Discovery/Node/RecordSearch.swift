@@ -1,5 +1,5 @@
-import NodeRecord
-import SansIO
+import StarlingNodeRecord
+import StarlingSansIO
 
 /// Searches a large discv5 network for the few nodes that the owner wants.
 ///

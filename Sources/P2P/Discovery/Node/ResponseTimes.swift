@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Derives a discovery protocol's timeouts from the round trips to the subnets that responded most recently.
 ///

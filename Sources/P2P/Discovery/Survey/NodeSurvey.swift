@@ -1,7 +1,7 @@
-package import EthCrypto
-package import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingEthCrypto
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// A discovery client without a table, for tools that ping a node, find a node, or crawl a network.
 ///

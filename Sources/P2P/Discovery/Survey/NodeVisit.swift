@@ -1,5 +1,5 @@
-package import NodeRecord
-package import Primitives
+package import StarlingNodeRecord
+package import StarlingPrimitives
 
 /// The result of a `NodeSurvey`'s visit to one node.
 package struct NodeVisit: Hashable, Sendable {

@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 /// A stock of random public keys for use as FINDNODE targets, indexed by the leading bits of their node IDs.
 ///

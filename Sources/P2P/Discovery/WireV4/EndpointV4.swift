@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// An IP address with both ports, as encoded in discv4 packets: `[ip, udp-port, tcp-port]`.
 package struct EndpointV4: Hashable, Sendable {

@@ -1,6 +1,6 @@
-package import EthCrypto
-package import Primitives
-import RLP
+package import StarlingEthCrypto
+package import StarlingPrimitives
+import StarlingRLP
 
 /// A discv4 packet with its hash and signature (discv4.md, "Wire Protocol").
 ///

@@ -1,5 +1,5 @@
-package import NodeRecord
-package import RLP
+package import StarlingNodeRecord
+package import StarlingRLP
 
 /// Why a datagram is not a discv4 packet.
 package enum PacketErrorV4: Error, Hashable, Sendable {

@@ -1,5 +1,5 @@
-package import EthCrypto
-package import Primitives
+package import StarlingEthCrypto
+package import StarlingPrimitives
 
 /// The signing and hash checking of discv4 datagrams. `SignatureSealV4` is the standard implementation.
 ///

@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import RLP
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
 
 /// Extra elements of a list and bytes after the packet's list are ignored, as EIP-8 requires.
 extension PacketV4 {

@@ -1,5 +1,5 @@
-package import NodeRecord
-package import Primitives
+package import StarlingNodeRecord
+package import StarlingPrimitives
 
 /// The content of a discv4 datagram (discv4.md, EIP-868), without the signed envelope.
 package enum PacketV4: Hashable, Sendable {

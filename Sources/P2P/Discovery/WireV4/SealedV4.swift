@@ -1,6 +1,6 @@
-import EthCrypto
-import Primitives
-import RLP
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 
 /// A datagram with a valid hash, before the key recovery: its sender is unknown, and only what is needed for admission is
 /// decoded.

@@ -1,5 +1,5 @@
-package import Primitives
-import RLP
+package import StarlingPrimitives
+import StarlingRLP
 
 /// A message of discv5: `type || [request-id, ...]` (discv5-wire.md, "Protocol Messages"). The messages of topic
 /// discovery, 7 to 10, are unknown, as in go-ethereum.

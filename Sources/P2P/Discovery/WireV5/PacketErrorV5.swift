@@ -1,4 +1,4 @@
-package import RLP
+package import StarlingRLP
 
 /// Why bytes are not a discv5 packet for this node.
 package enum PacketErrorV5: Error, Hashable, Sendable {

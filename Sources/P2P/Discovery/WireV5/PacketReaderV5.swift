@@ -1,5 +1,5 @@
-import EthCrypto
-package import Primitives
+import StarlingEthCrypto
+package import StarlingPrimitives
 
 /// Opens the packets that are sent to one node, each in two steps: `read` unmasks the header, and `open` decrypts the message
 /// once the keys are known.

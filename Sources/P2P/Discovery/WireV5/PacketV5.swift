@@ -1,5 +1,5 @@
-import EthCrypto
-package import Primitives
+import StarlingEthCrypto
+package import StarlingPrimitives
 
 /// A packet of discv5, unmasked. Its message is still encrypted (discv5-wire.md, "Packet Encoding").
 ///

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// The id of a request, up to eight bytes, which its response repeats (discv5-wire.md, "Protocol Messages").
 package struct RequestIDV5: Hashable, Sendable {

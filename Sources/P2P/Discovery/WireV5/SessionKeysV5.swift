@@ -1,5 +1,5 @@
-package import EthCrypto
-package import Primitives
+package import StarlingEthCrypto
+package import StarlingPrimitives
 
 /// The keys of a session, and the proof of identity by which it begins (discv5-theory.md, "Handshake Steps").
 package struct SessionKeysV5: Hashable, Sendable {

@@ -1,4 +1,4 @@
-public import DevP2P
+public import StarlingDevP2P
 
 /// The settings for peers that are browser tabs (docs/guides/browser-peer.md).
 public struct BrowserOptions: Sendable, Hashable {

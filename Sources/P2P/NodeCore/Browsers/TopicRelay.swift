@@ -1,5 +1,5 @@
-package import DevP2P
-import SansIO
+package import StarlingDevP2P
+import StarlingSansIO
 
 /// Forwards the messages of browser tabs' topics without interpreting them.
 ///

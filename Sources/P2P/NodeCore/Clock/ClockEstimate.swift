@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Estimates the local clock's skew against other nodes. With a wrong clock, a node rejects current blocks and its
 /// discovery packets are ignored, with no other indication of the cause.

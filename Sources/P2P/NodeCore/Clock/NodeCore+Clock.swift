@@ -1,7 +1,7 @@
-import DevP2P
-import Discovery
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingPrimitives
+import StarlingSansIO
 
 // The wall-clock time. Timers use the node's own monotonic time instead.
 extension NodeCore {

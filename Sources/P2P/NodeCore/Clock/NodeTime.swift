@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The clocks of a node. Timers use `now`, which never jumps; timestamps of headers and packets are compared with the
 /// wall-clock time.

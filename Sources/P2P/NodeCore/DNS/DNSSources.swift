@@ -1,5 +1,5 @@
-import NodeLists
-import SansIO
+import StarlingNodeLists
+import StarlingSansIO
 
 /// The DNS-based peer sources: host names, signed node lists (EIP-1459) and multicast DNS.
 struct DNSSources: Sendable {

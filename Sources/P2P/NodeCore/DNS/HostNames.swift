@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Schedules the DNS lookups of nodes that are configured by host name. A name is resolved when its node is dialed,
 /// repeatedly until it has an address, and while the node is disconnected, because its address may change.

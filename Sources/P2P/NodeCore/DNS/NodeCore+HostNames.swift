@@ -1,10 +1,10 @@
-import DevP2P
-import Discovery
-import EthCrypto
-package import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+package import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 
 // Nodes that are configured by host name. The driver resolves the names, and the results update their addresses.
 extension NodeCore {

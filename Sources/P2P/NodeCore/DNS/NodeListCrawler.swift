@@ -1,7 +1,7 @@
-import DevP2P
-import KeyValue
-import NodeLists
-import SansIO
+import StarlingDevP2P
+import StarlingKeyValue
+import StarlingNodeLists
+import StarlingSansIO
 
 /// Crawls DNS node lists (EIP-1459) while the node has free outbound slots.
 struct NodeListCrawler: Sendable {

@@ -1,10 +1,10 @@
-import DevP2P
-import Discovery
-import EthCrypto
-import NodeRecord
-import PeerBook
-import Primitives
 import StarlingAdmission
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
 
 /// Finds the causes in a node's own configuration that keep it from connecting.
 struct ConfigurationCheck {

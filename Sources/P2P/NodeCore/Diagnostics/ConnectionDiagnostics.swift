@@ -1,9 +1,9 @@
-import DevP2P
-import EthCrypto
-package import NodeRecord
-package import PeerBook
-package import Primitives
-package import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+package import StarlingNodeRecord
+package import StarlingPeerBook
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// Explains to the operator why a node can't connect: the cause, then the remedy.
 ///

@@ -1,6 +1,6 @@
-import PeerBook
-import Primitives
-import SansIO
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The reasons why nodes that were tried recently aren't peers, with the number of nodes, the most frequent first.
 /// Each node counts once, for its latest reason. But the end of a connection doesn't replace a more specific reason,

@@ -1,6 +1,6 @@
-import DevP2P
-import PeerBook
 import StarlingAdmission
+import StarlingDevP2P
+import StarlingPeerBook
 
 extension PeerEvent {
     /// The reason why the node isn't a peer; nil if the event prevents no session.

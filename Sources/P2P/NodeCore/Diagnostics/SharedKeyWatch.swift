@@ -1,7 +1,7 @@
-import DevP2P
-package import PeerBook
-import Primitives
-package import SansIO
+import StarlingDevP2P
+package import StarlingPeerBook
+import StarlingPrimitives
+package import StarlingSansIO
 
 /// Detects two running nodes with one key, whose connections keep replacing or refusing each other.
 ///

@@ -1,7 +1,7 @@
-import DevP2P
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Limits the nodes that an application dials by itself. Its static and trusted peers are exempt.
 package struct ApplicationDialing: Sendable {

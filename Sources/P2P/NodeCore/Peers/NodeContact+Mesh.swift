@@ -1,6 +1,6 @@
-package import NodeRecord
-import Primitives
-package import Topics
+package import StarlingNodeRecord
+import StarlingPrimitives
+package import StarlingTopics
 
 extension NodeContact {
     package init(_ contact: MeshContact) {

@@ -1,12 +1,12 @@
-import DevP2P
-import Discovery
-import EthCrypto
-import KeyValue
-import NodeLists
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeLists
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 
 // Unverified peer addresses: from peer exchange, DNS node lists and the local network.
 extension NodeCore {

@@ -1,10 +1,10 @@
-import DevP2P
-import EthCrypto
-import NodeRecord
-import PeerBook
-package import Primitives
-import SansIO
-import Topics
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPeerBook
+package import StarlingPrimitives
+import StarlingSansIO
+import StarlingTopics
 
 // Peer persistence across restarts, and the message filter for ignored peers.
 extension NodeCore {

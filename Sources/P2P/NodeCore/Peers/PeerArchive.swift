@@ -1,8 +1,8 @@
-import DevP2P
-import KeyValue
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingKeyValue
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
 
 extension Column {
     /// The records of peers (`PeerRecord`).

@@ -1,10 +1,10 @@
-import DevP2P
-package import Discovery
-import NodeRecord
-package import PeerBook
-package import Primitives
-import SansIO
 import StarlingAdmission
+import StarlingDevP2P
+package import StarlingDiscovery
+import StarlingNodeRecord
+package import StarlingPeerBook
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// Everything that a node knows about another one, for the operator.
 package struct PeerReport: Sendable {

@@ -1,4 +1,4 @@
-public import NodeLists
+public import StarlingNodeLists
 
 /// The sources of dial candidates besides discovery and a node's peers. Their addresses are unverified.
 public struct PeerSourceOptions: Sendable, Hashable {

@@ -1,6 +1,5 @@
-import DevP2P
-import SansIO
-import StarlingSockets
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The upload of the node's `SocketProtocol`, which gets the capacity that devp2p leaves unused.
 struct BulkUpload: Sendable {

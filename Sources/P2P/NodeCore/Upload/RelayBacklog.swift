@@ -1,5 +1,5 @@
 import DequeModule
-import DevP2P
+import StarlingDevP2P
 
 /// The relayed messages that wait for the upload limits, in order. If the queue is full, new messages are refused.
 struct RelayBacklog: Sendable {

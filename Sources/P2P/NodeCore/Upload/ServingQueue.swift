@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// A fair queue of peers' requests, FIFO within each peer. The peer with the least service time is next: the time to
 /// build its responses, plus the time to send them at the upload limit. A peer with many large requests therefore can't

@@ -1,6 +1,5 @@
-import DevP2P
-import SansIO
-import StarlingSockets
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The upload scheduler. It counts bytes by traffic class, and queues the messages and requests that exceed the upload
 /// limits. It also limits concurrent responses, so that peers' requests never occupy all worker threads.

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The number of bytes that may be sent now, by class.
 ///

@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// A node's upload statistics since it started, including the effects of its upload limits.
 package struct UploadStatus: Sendable, Hashable {

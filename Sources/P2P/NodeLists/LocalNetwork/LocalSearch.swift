@@ -1,6 +1,6 @@
-package import NodeRecord
-package import Primitives
-package import SansIO
+package import StarlingNodeRecord
+package import StarlingPrimitives
+package import StarlingSansIO
 
 /// Finds nodes on the local network by multicast DNS (RFC 6762), and announces this one there.
 ///

@@ -1,5 +1,5 @@
-import NodeRecord
-import Primitives
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// A multicast DNS message (RFC 6762): a query for the nodes on the local network, or a response with node records.
 ///

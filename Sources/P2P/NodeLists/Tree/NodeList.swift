@@ -1,6 +1,6 @@
-package import EthCrypto
-package import NodeRecord
-import Primitives
+package import StarlingEthCrypto
+package import StarlingNodeRecord
+import StarlingPrimitives
 
 /// A whole node list (EIP-1459): the records of nodes and links to other lists, as a signed tree of TXT records.
 package struct NodeList: Sendable {

@@ -1,6 +1,6 @@
-import EthCrypto
-import NodeRecord
-import Primitives
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// The name of an entry: the first bytes of the Keccak-256 hash of its text, in base32. So a name server can't change an
 /// entry.

@@ -1,6 +1,6 @@
-import EthCrypto
-import NodeRecord
-import Primitives
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// The signed root of a node list (EIP-1459).
 package struct NodeListRoot: Hashable, Sendable {

@@ -1,6 +1,6 @@
-import EthCrypto
-import NodeRecord
-public import Primitives
+import StarlingEthCrypto
+import StarlingNodeRecord
+public import StarlingPrimitives
 
 /// The URL of a node list: `enrtree://KEY@DOMAIN` (EIP-1459). The key signs the list, the domain serves it.
 public struct NodeListURL: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// The state of a `NodeListWalk` for one list.
 struct ListState: Sendable {

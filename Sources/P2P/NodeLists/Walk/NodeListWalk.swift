@@ -1,5 +1,5 @@
-package import NodeRecord
-package import SansIO
+package import StarlingNodeRecord
+package import StarlingSansIO
 
 /// An incremental crawler of DNS node lists (EIP-1459). It makes a few lookups at a time, and only on demand.
 ///

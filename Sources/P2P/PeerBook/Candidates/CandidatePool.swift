@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The dial candidates. Each is in one of three states:
 ///

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// The source of a contact, which determines whether its address may replace a known one.
 ///

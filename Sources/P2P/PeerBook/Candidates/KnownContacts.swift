@@ -1,6 +1,6 @@
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Good peers from this run and earlier ones, which let a restarted node connect without bootnodes.
 ///

@@ -1,5 +1,5 @@
-import DevP2P
-package import Primitives
+import StarlingDevP2P
+package import StarlingPrimitives
 
 /// Statistics about the nodes learned from one source.
 public struct PeerSource: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// A set of nodes that is sampled hierarchically: a network group, then a subnet, then a node. Many identities in a few
 /// networks therefore can't dominate the sample.

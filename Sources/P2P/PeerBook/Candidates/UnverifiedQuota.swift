@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Limits the candidates with unverified addresses, per reporting peer and in total. At the total limit, the peer that
 /// has reported the most loses its oldest entry.

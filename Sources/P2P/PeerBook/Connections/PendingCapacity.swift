@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Whether there is capacity for one more pending inbound connection.
 enum PendingCapacity {

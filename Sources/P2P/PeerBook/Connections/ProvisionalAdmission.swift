@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Decides which connections may complete the key exchange although a limit on their address would refuse them.
 ///

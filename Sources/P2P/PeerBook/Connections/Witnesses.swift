@@ -1,5 +1,5 @@
-import NodeRecord
-import Primitives
+import StarlingNodeRecord
+import StarlingPrimitives
 
 /// The nodes that have refused a dial as a duplicate while this node had no other connection to them. Until they accept it,
 /// another node probably has this node's key.

@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Exponential dial backoff with jitter. The initial delay depends on the kind of failure.
 ///

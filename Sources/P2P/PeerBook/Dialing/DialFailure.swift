@@ -1,6 +1,6 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The reason that a dial or connection ended, which determines the backoff before the next dial.
 public enum DialFailure: String, CaseIterable, Hashable, Sendable {

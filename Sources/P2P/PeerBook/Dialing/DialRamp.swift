@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// Limits a node's outbound connections during its first seconds: some at once, then one more per second.
 ///

@@ -1,5 +1,5 @@
-package import DevP2P
-package import Primitives
+package import StarlingDevP2P
+package import StarlingPrimitives
 
 /// A node to dial now. The dial counts as pending until its result is reported to the book.
 package struct DialTarget: Hashable, Sendable {

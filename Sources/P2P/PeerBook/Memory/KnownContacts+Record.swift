@@ -1,8 +1,8 @@
-import EthCrypto
-import NodeRecord
-import Primitives
-import RLP
-import SansIO
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 
 extension KnownContacts.Entry {
     /// - Parameter anchorRank: 1 for the peer to dial first, and so on; nil if it isn't an anchor.

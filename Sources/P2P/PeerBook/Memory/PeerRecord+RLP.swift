@@ -1,5 +1,5 @@
-import RLP
-import SansIO
+import StarlingRLP
+import StarlingSansIO
 
 extension PeerRecord {
     static func make(_ kind: Kind, _ subject: [UInt8], _ fields: (inout RLPWriter) -> Void) -> PeerRecord {

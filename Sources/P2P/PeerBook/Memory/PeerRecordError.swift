@@ -1,4 +1,4 @@
-package import RLP
+package import StarlingRLP
 
 /// The reason that a stored record can't be decoded.
 package enum PeerRecordError: Error, Hashable, Sendable {

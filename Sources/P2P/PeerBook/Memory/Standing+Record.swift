@@ -1,7 +1,7 @@
-import DevP2P
-import Primitives
-import RLP
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 
 extension Standing {
     /// Times are absolute, so that scores decay and bans end while the node is down.

@@ -1,8 +1,8 @@
-import DevP2P
-import NodeRecord
-import Primitives
-package import SansIO
 import StarlingAdmission
+import StarlingDevP2P
+import StarlingNodeRecord
+import StarlingPrimitives
+package import StarlingSansIO
 
 /// An operator's change to the bans.
 public enum BanChange: Sendable {

@@ -1,7 +1,7 @@
-import EthCrypto
-import NodeRecord
-public import Primitives
 public import StarlingAdmission
+import StarlingEthCrypto
+import StarlingNodeRecord
+public import StarlingPrimitives
 
 /// The subject of an operator's ban.
 public enum BanTarget: Hashable, Sendable, LosslessStringConvertible {

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The *lapses* on one connection: timeouts, empty responses, announced but undelivered messages, and slow reading.
 ///

@@ -1,6 +1,6 @@
-import Primitives
-import RLP
-package import SansIO
+import StarlingPrimitives
+import StarlingRLP
+package import StarlingSansIO
 
 /// The operator's bans. Like automatic ones, they never apply to static and trusted nodes.
 package struct ManualBans: Sendable {

@@ -1,6 +1,6 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Limits how many peers a subjective rule can remove per time window. If this node's clock, link or view of the chain
 /// is wrong, such a rule matches every peer, and must not empty the peer set.

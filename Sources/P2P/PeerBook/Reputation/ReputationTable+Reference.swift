@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 extension ReputationTable {
     /// The table as Markdown, with the meaning of each entry: the content of `docs/reference/reputation.md`.

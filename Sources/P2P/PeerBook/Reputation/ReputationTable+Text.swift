@@ -1,4 +1,4 @@
-import DevP2P
+import StarlingDevP2P
 
 // The table's file format has one line for each entry that differs from the default:
 //

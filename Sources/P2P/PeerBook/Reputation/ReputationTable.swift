@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// The peer scoring rules: points for offences and merits, and score thresholds. A file can override any of them.
 ///

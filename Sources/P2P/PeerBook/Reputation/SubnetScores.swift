@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The penalty scores of subnets. Each accumulates the offences of all its nodes, and decays like a node's score.
 ///

@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// What to do with a connection after an offence.
 package enum Verdict: Hashable, Sendable {

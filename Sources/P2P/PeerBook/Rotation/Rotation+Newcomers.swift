@@ -1,5 +1,5 @@
-import Primitives
-import SansIO
+import StarlingPrimitives
+import StarlingSansIO
 
 // Chooses the inbound peer to evict for a new connection when all inbound slots are taken. A slot goes to a node that
 // has contributed more, or that is from a less represented network group. Neither rule can cycle, so neither needs a

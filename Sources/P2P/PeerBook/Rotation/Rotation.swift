@@ -1,6 +1,6 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Decides which peers are evicted in favour of other nodes, so that connecting first doesn't secure a slot.
 ///

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// A sum that halves with each half-life; between two halvings it falls linearly.
 struct DecayingSum: Hashable, Sendable {

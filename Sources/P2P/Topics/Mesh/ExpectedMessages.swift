@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The messages that are being exchanged over `st.piece/1`, so that the mesh neither requests nor pushes them in full.
 struct ExpectedMessages: Sendable {

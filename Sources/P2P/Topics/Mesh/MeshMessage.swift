@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The mesh's metadata about one message. The mesh's owner stores the content.
 struct MeshMessage: Sendable {

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The state of a peer in a mesh, at its slot of the mesh's list.
 struct MeshPeer: Sendable {

@@ -1,4 +1,4 @@
-import DevP2P
+import StarlingDevP2P
 
 /// The *refusals* (`dontWant` messages) that peers have sent for messages that this node hasn't received yet.
 ///

@@ -1,5 +1,5 @@
 import DequeModule
-import SansIO
+import StarlingSansIO
 
 /// The penalties and backoffs of nodes that have disconnected, kept so that reconnecting doesn't clear a score. Beyond
 /// the capacity, the oldest entries are dropped.

@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// An action that a mesh's owner must perform. Topics are identified by the numbers that the owner has assigned.
 package enum TopicAction: Hashable, Sendable {

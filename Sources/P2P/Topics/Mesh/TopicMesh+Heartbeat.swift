@@ -1,5 +1,5 @@
-import DevP2P
-package import SansIO
+import StarlingDevP2P
+package import StarlingSansIO
 
 // The heartbeat: grafts and prunes, announces messages, removes old ones, and lets scores decay.
 extension TopicMesh {

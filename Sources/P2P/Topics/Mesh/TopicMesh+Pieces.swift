@@ -1,5 +1,5 @@
-package import DevP2P
-package import SansIO
+package import StarlingDevP2P
+package import StarlingSansIO
 
 // The mesh as the fallback for messages that travel over `st.piece/1`.
 extension TopicMesh {

@@ -1,5 +1,5 @@
-package import DevP2P
-package import SansIO
+package import StarlingDevP2P
+package import StarlingSansIO
 
 // Pulling peers (`PullingPeers`): a message is pushed to them only while few nodes have it, and otherwise announced to
 // them at once.

@@ -1,6 +1,6 @@
 import DequeModule
-package import DevP2P
-import SansIO
+package import StarlingDevP2P
+import StarlingSansIO
 
 // Peer scores.
 extension TopicMesh {

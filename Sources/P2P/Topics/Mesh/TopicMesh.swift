@@ -1,5 +1,5 @@
-package import DevP2P
-package import SansIO
+package import StarlingDevP2P
+package import StarlingSansIO
 
 /// A gossip mesh: gossipsub v1.0 to v1.2, with a different wire format.
 ///

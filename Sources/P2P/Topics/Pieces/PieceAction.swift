@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// An instruction from a `PieceExchange` to its owner.
 package enum PieceAction: Hashable, Sendable {

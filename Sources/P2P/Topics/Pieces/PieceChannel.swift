@@ -1,6 +1,6 @@
-package import DevP2P
-import EthCrypto
-package import Primitives
+package import StarlingDevP2P
+import StarlingEthCrypto
+package import StarlingPrimitives
 
 /// Identifies a stream of payloads in `st.piece/1`: the blocks of one chain, or the messages of one topic.
 package struct PieceChannel: Hashable, Sendable {

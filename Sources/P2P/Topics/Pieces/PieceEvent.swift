@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// A change in the transfer of a payload, for the owner of its channel.
 package struct PieceEvent: Sendable {

@@ -1,5 +1,5 @@
-package import DevP2P
-package import SansIO
+package import StarlingDevP2P
+package import StarlingSansIO
 
 /// The routing logic of `st.piece/1`: subscriptions, round-trip times, and one `PieceTransfer` per payload.
 ///

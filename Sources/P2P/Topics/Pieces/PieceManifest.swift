@@ -1,7 +1,7 @@
-package import DevP2P
-package import EthCrypto
-package import Primitives
-package import RLP
+package import StarlingDevP2P
+package import StarlingEthCrypto
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// A publisher's signed list of the piece hashes of one payload.
 ///

@@ -1,4 +1,4 @@
-package import Primitives
+package import StarlingPrimitives
 
 /// A host's request to `st.piece/1`. The host emits it as an event, which the kernel intercepts.
 package enum PieceRequest: Sendable {

@@ -1,6 +1,6 @@
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The manifests and pieces of recent payloads, with a total size limit, and a size and rate limit for each publisher.
 ///

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The exchange of one payload with the peers of its channel: which pieces to push, announce and request.
 struct PieceTransfer: Sendable {

@@ -1,6 +1,6 @@
-package import DevP2P
-package import Primitives
-import SansIO
+package import StarlingDevP2P
+package import StarlingPrimitives
+import StarlingSansIO
 
 /// `st.piece/1`: forwards large payloads piece by piece, before they have arrived in full (docs/specs/pieces-1.md).
 ///

@@ -1,6 +1,6 @@
-package import DevP2P
-import Primitives
-package import RLP
+package import StarlingDevP2P
+import StarlingPrimitives
+package import StarlingRLP
 
 /// The messages of `st.piece/1` (docs/specs/pieces-1.md).
 package enum PiecesMessage: CapabilityMessage, Hashable {

@@ -1,5 +1,5 @@
-package import Primitives
-package import RLP
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// The address and key of a node that a peer suggests in a prune (gossipsub's peer exchange): `[ip, port, key]`.
 package struct MeshContact: Hashable, Sendable {

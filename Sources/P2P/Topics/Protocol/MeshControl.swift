@@ -1,4 +1,4 @@
-package import DevP2P
+package import StarlingDevP2P
 
 /// The control messages of a mesh. The capability encodes them, and omits the topic if it has only one.
 package protocol MeshControl: VersionedMessage {

@@ -1,6 +1,6 @@
-package import DevP2P
-import Primitives
-import SansIO
+package import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The adapter between a `TopicMesh` and its peers.
 ///

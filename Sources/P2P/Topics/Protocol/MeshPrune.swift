@@ -1,4 +1,4 @@
-package import RLP
+package import StarlingRLP
 
 /// The content of a prune besides its topic: the last two fields of the message, `seconds, [contact, …]`.
 package struct MeshPrune: Hashable, Sendable {

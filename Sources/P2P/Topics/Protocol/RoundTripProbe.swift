@@ -1,4 +1,4 @@
-package import SansIO
+package import StarlingSansIO
 
 /// Schedules and times the round-trip probes to one peer: an empty GetBlocks in `blocks/1`, or a Ping in `st.piece/1`.
 package struct RoundTripProbe: Sendable {

@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// Rate-limits the loss reports that this node forwards to its neighbours. Reports can't be validated, so any peer can
 /// forge them.

@@ -1,7 +1,7 @@
 import DequeModule
-import DevP2P
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The messages that this node can't deliver to one neighbour, and has yet to report.
 ///

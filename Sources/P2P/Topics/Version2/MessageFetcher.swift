@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The messages of a topic that this node has heard of and lacks. Each one either arrives or becomes a `Loss`.
 struct MessageFetcher: Sendable {

@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The recent accepted messages of a topic, in order. All neighbours read the same log, each at its own position.
 struct MessageLog: Sendable {

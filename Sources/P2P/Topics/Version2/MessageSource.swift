@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The receiving side of one topic on one connection: what the neighbour has announced or reported, and the requests to it.
 struct MessageSource: Sendable {

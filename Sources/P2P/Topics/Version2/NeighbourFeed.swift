@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The sending side of one topic on one connection. It pushes, announces or reports as lost every message of the log that the
 /// neighbour isn't known to have.

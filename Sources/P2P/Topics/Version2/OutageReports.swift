@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// Tells subscribers of the messages that they have missed in an outage too long for the replay of `MessageLog`.
 ///

@@ -1,6 +1,6 @@
 import DequeModule
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The messages of a topic that its owner hasn't validated yet, oldest first.
 struct PendingVerdicts: Sendable {

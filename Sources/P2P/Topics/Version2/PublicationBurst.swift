@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 
 /// Coalesces small messages that a node publishes at a high rate, so that they share socket writes and their receivers' wakeups.
 struct PublicationBurst: Sendable {

@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// Chooses the neighbours that push relayed messages to this node, while the others only announce them.
 ///

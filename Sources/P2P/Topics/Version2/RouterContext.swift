@@ -1,5 +1,5 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 
 /// The state that all topics of a node share, and their output.
 struct RouterContext: Sendable {

@@ -1,7 +1,7 @@
-package import DevP2P
-package import EthCrypto
-import Primitives
-import SansIO
+package import StarlingDevP2P
+package import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 /// `topics/2`: publish/subscribe with flow control (docs/specs/topics-2.md).
 ///

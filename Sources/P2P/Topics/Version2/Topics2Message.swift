@@ -1,5 +1,5 @@
-package import DevP2P
-package import RLP
+package import StarlingDevP2P
+package import StarlingRLP
 
 /// The messages of `topics/2` (docs/specs/topics-2.md).
 package enum Topics2Message: CapabilityMessage, Hashable {

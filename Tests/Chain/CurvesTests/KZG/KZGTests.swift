@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Curves
+@testable import StarlingCurves
 
 /// With polynomials of few terms, whose proofs follow from the division by hand.
 @Suite("KZG commitments and proofs")

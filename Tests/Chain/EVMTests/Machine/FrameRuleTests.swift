@@ -1,6 +1,6 @@
-import Chain
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
 import Testing
 
 @Suite("Rules of calls, creations and SELFDESTRUCT")

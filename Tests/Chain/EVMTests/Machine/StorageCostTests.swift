@@ -1,6 +1,6 @@
-import Chain
-import EVM
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingPrimitives
 import Testing
 
 /// The tables of costs and refunds of SSTORE in EIP-2200 and EIP-3529.

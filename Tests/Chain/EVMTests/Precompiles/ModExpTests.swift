@@ -1,8 +1,8 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 import Testing
 
-@testable import EVM
+@testable import StarlingEVM
 
 @Suite("Modular exponentiation")
 struct ModExpTests {

@@ -1,12 +1,12 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingTrie
 import Testing
-import Trie
 
 /// A chain of format 1 with random states, and what is in each of them.
 private struct OldChain {

@@ -1,4 +1,4 @@
-import KeyValue
+import StarlingKeyValue
 import Synchronization
 
 /// A store in memory that counts lookups, seeks and scanned entries. It is its own snapshot, so only one thread may use it.

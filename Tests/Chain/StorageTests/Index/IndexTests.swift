@@ -1,9 +1,9 @@
-import Chain
-import KeyValue
-import Primitives
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
 import Testing
 
-@testable import Storage
+@testable import StarlingStorage
 
 @Suite("The log index and the state history index")
 struct IndexTests {

@@ -1,11 +1,11 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Storage
+@testable import StarlingStorage
 
 /// A random chain with logs and state changes, in a store and as plain values.
 struct IndexedChain {

@@ -1,12 +1,12 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingTrie
 import Testing
-import Trie
 
 @Suite("The states of the last blocks")
 struct StateTests {

@@ -1,14 +1,14 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Gossip
-import NodeCore
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Synchronization
 import Testing
 

@@ -1,15 +1,15 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthWire
 import Foundation
-import Networks
-import NodeCore
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingGenesis
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRLP
 import StarlingTestKernel
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 /// A peer that speaks as Besu does, on chains of the genesis files that Besu's users have.

@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import EthNode
-import Execution
-import KeyValue
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthNode
+import StarlingExecution
+import StarlingKeyValue
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 import Testing
 
 /// The headers of a node's chain came first, as with `--sync snap`, or it kept nothing else until now.

@@ -1,20 +1,20 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 import StarlingTestKernel
-import Storage
-import Sync
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 /// What peers only say decides nothing about a node's own data.
 @Suite("Rules: claims of peers")

@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import Discovery
-import EthCrypto
-import EthNode
-import EthWire
-import NodeCore
-import PeerBook
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingNodeCore
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
 /// The node's own time, the time of day, and what happens when they part.

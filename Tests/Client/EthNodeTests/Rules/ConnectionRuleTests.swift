@@ -1,13 +1,13 @@
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
 /// From a connection to a peer, and its end.

@@ -1,5 +1,5 @@
-import KeyValue
-import Storage
+import StarlingKeyValue
+import StarlingStorage
 import Synchronization
 
 /// A store whose writes fail while `fails` is set.

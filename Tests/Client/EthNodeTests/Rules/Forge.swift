@@ -1,14 +1,14 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthNode
-import Execution
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
 /// The blocks of a signer that is connected to nobody: one a second, the first of them `seconds` before a stage starts.

@@ -1,16 +1,16 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import Gossip
-import NodeCore
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 /// The user sends from the signer's account; a peer brings the transactions of others, which pay more.
 @Suite("Rules: the user's transactions in a full pool")

@@ -1,8 +1,8 @@
-import Chain
-import EthNode
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthNode
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
 @Suite("Rules: the indexes are built in the background")

@@ -1,18 +1,18 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Execution
 import Foundation
-import Gossip
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
 /// A block that is sealed while a peer joins, in every order of the two, and blocks that were lost.

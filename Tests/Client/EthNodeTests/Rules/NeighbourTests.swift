@@ -1,11 +1,11 @@
-import Chain
-import DevP2P
-import EthWire
-import Gossip
-import NodeCore
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 @Suite("Blocks for and from peers without blocks/1")

@@ -1,13 +1,13 @@
-import Chain
-import DevP2P
-import EthWire
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 /// Which peers get credit for transactions.
 @Suite("Rules: who brought a transaction first")

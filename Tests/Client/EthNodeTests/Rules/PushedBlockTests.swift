@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import NodeCore
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
 /// What a node does about blocks that peers push to it by `eth`.

@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Gossip
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingGossip
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 

@@ -1,10 +1,10 @@
-import DevP2P
-import EthNode
-import EthWire
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthNode
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 

@@ -1,20 +1,20 @@
-import BlockImport
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthWire
-import Execution
-import KeyValue
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlockImport
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
-@testable import EthNode
-@testable import Sync
+@testable import StarlingEthNode
+@testable import StarlingSync
 
 /// The state of a node's chain is behind the head, as after a state has come from peers.
 @Suite("Rules: a state that is behind")

@@ -1,17 +1,17 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import Gossip
-import PeerBook
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingGossip
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import StarlingTestKernel
-import Storage
 import Testing
 
-@testable import EthNode
-@testable import NodeCore
+@testable import StarlingEthNode
+@testable import StarlingNodeCore
 
 /// What a node makes of what peers say of their chains, and what it does while it catches up.
 @Suite("Rules: downloads")

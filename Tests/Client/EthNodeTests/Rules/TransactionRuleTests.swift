@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import Networks
-import NodeCore
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingExecution
+import StarlingGenesis
+import StarlingGossip
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingPrimitives
+import StarlingSansIO
 import StarlingTestKernel
 import Testing
 

@@ -1,9 +1,9 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
-import TestVectors
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingTestVectors
 import Testing
 
 /// What the largest messages become in memory, measured on the real heap (reth#23718: 10 MB of RLP could take 200 MB;

@@ -1,7 +1,7 @@
-import DevP2P
-import EthWire
-import Primitives
-import RLP
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
 /// Each item of each message, at any depth, replaced by nil, an empty list and other nothings (go-ethereum's

@@ -1,6 +1,6 @@
-import DevP2P
-import EthWire
-import RLP
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingRLP
 import Testing
 
 /// Requests for more than there is (CVE-2024-32972: a count of zero less one became 2^64 - 1 headers).

@@ -1,11 +1,11 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite("Forms of a block side by side: whom to ask, what a response is judged by, whose lie it is")
 struct BlockFormTests {

@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingTopics
 import Testing
-import Topics
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite("Blocks in blocks/1: pushed compact, announced, fetched")
 struct BlockGossipTests {

@@ -1,10 +1,10 @@
-import Chain
-import DevP2P
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 /// Block gossip of many nodes in memory, 20 ms apart, 30 ms to import a block: everybody gets every block.
 @Suite struct BlockMeshTests {

@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 @Suite("Repair: transactions that a node lacks of a compact block, worked out from sums")
 struct BlockRepairTests {

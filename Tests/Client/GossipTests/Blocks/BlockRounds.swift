@@ -1,14 +1,13 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTopics
 import Testing
-import Topics
 
-@testable import DevP2P
-@testable import Gossip
+@testable import StarlingDevP2P
+@testable import StarlingGossip
 
 extension BlocksMessage {
     var payload: [UInt8] {

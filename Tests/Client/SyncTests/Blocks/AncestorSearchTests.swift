@@ -1,8 +1,8 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 struct AncestorSearchTests {
     private static let main = TestChain(length: 3000, emptyEvery: 0)

@@ -1,15 +1,15 @@
-import Chain
-import Consensus
-import DevP2P
-import EthWire
-import Execution
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthWire
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 /// Step-by-step tests of the downloader: each line is one call, and the actions that it produces.
 struct BlockDownloaderTests {

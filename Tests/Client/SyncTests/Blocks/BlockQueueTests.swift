@@ -1,8 +1,8 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 struct BlockQueueTests {
     private static let chain = TestChain(length: 30)

@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("Downloads of side branches") struct BranchExchangeTests {
     /// Peer 1 announces 16 unknown tips first, and peer 2 relays a block before each turn.

@@ -1,11 +1,11 @@
-import Chain
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 /// End-to-end downloads in virtual time, from peers that use the real `ChainServer`.
 struct DownloadNetworkTests {

@@ -1,14 +1,14 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 /// Downloads with the real rules, executor and importer at both ends.
 struct RealChainTests {

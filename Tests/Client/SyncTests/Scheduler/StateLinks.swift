@@ -1,11 +1,11 @@
-import DevP2P
-import EthWire
-import KeyValue
-import SansIO
-import Storage
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 /// A state download from servers with latencies and bandwidths, in virtual time. Checks take no time.
 struct StateLinks {

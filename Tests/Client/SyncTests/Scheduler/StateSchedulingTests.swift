@@ -1,4 +1,4 @@
-import SansIO
+import StarlingSansIO
 import Testing
 
 @Suite("The scheduler, with a state download")

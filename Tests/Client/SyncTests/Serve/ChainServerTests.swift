@@ -1,13 +1,13 @@
-import Chain
-import EthCrypto
-import EthWire
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 struct ChainServerTests {
     private static let chain = TestChain(length: 1500)

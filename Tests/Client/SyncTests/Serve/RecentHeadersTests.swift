@@ -1,12 +1,12 @@
-import Chain
-import EthWire
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("The cache of recent headers")
 struct RecentHeadersTests {

@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingSync
+import StarlingTrie
 import Testing
-import Trie
 
 @Suite("Serving states (snap)")
 struct StateServerTests {

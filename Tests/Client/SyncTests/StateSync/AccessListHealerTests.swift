@@ -1,11 +1,11 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
-import TestChains
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestChains
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("One step of healing with access lists")
 struct AccessListHealerTests {

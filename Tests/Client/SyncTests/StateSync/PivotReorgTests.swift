@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import DevP2P
-import Primitives
-import SansIO
-import Storage
-import TestChains
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestChains
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 /// State sync from peers that serve access lists but no trie nodes (snap/2), while reorgs abandon the pivots.
 @Suite("Healing with access lists, across reorgs")

@@ -1,11 +1,11 @@
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
-import Storage
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("State sync with peers that disconnect, are silent or send very little")
 struct SlowStatePeerTests {

@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("Fetching a state from peers (snap)")
 struct StateDownloaderTests {

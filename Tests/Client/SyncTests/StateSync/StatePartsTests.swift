@@ -1,8 +1,8 @@
-import Primitives
-import Storage
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("The missing parts of a state")
 struct StatePartsTests {

@@ -1,10 +1,10 @@
-import Chain
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("Pivot selection")
 struct StatePivotTests {

@@ -1,11 +1,11 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 import Testing
 
 /// A chain of states with many accounts, some of them with slots and code, one with many slots. Each block changes a few.

@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import DevP2P
-import EthWire
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
-@testable import Sync
+@testable import StarlingSync
 
 /// A downloader whose responses, tasks and imports are driven by the test. Each method returns descriptions of the
 /// resulting actions.

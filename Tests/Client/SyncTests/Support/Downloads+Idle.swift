@@ -1,7 +1,7 @@
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 extension Downloads {
     /// Downloads without peers, at genesis.

@@ -1,4 +1,4 @@
-import KeyValue
+import StarlingKeyValue
 
 /// A store on a full disk: it reads from another store, and fails all writes.
 final class FullStore: KeyValueStore {

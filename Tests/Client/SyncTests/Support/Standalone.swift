@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import DevP2P
-import EthWire
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 
-@testable import Sync
+@testable import StarlingSync
 
 /// One downloader with a scheduler, which gets the inputs that `Downloads` would give it.
 @dynamicMemberLookup struct Standalone<Base: Sendable> {

@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import Storage
-import Trie
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTrie
 
 /// Linked blocks with distinct bodies, but without state or seals, which is enough for a download.
 struct TestChain: Sendable {

@@ -1,13 +1,13 @@
-import Chain
-import DevP2P
-import EthWire
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
-@testable import Sync
+@testable import StarlingSync
 
 /// The way in which a test peer misbehaves.
 enum Misbehaviour: Hashable, Sendable {

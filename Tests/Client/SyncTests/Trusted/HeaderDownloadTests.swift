@@ -1,13 +1,13 @@
-import Chain
-import DevP2P
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 /// End-to-end downloads of trusted headers, from several peers in parallel.
 @Suite("Headers from peers that are slow, lie or stall")

@@ -1,13 +1,13 @@
-import Chain
-import DevP2P
-import EthWire
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Sync
+@testable import StarlingSync
 
 @Suite("The chain that leads to a trusted block")
 struct TrustedHeadersTests {

@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import EthCrypto
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import Clique
+@testable import StarlingClique
 
 struct CliquePlanTests {
     private static let turns = "ABCDE".sorted { CliqueFixture.address($0) < CliqueFixture.address($1) }

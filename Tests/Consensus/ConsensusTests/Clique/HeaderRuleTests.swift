@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import EthCrypto
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 /// Each rule of Clique broken by itself in an otherwise valid and sealed header.

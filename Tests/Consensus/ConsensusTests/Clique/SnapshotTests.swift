@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
-import Chain
-import Consensus
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
 /// The scenarios of EIP-225, as real blocks with real seals through the importer.

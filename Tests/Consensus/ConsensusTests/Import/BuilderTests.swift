@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import Primitives
-import SansIO
-import Storage
-import TestChains
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestChains
 import Testing
 
 /// Executes transfers, and fails at those of some senders.

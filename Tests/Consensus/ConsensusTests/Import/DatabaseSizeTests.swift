@@ -1,8 +1,8 @@
-import Consensus
 import Foundation
-import KeyValue
-import Primitives
-import Storage
+import StarlingEngines
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
 struct DatabaseSizeTests {

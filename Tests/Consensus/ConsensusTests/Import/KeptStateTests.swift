@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import BlockImport
+@testable import StarlingBlockImport
 
 /// The state that an import keeps for the next one (`KeptState`).
 struct KeptStateTests {

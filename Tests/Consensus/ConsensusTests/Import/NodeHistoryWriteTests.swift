@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTrie
 import Testing
-import Trie
 
-@testable import BlockImport
+@testable import StarlingBlockImport
 
 /// The node history of a large payload, which is written before the payload becomes the head.
 struct NodeHistoryWriteTests {

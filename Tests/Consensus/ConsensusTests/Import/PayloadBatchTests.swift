@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import BlockImport
+@testable import StarlingBlockImport
 
 /// Payloads that arrive in batches, with one head change after each batch (`StateLead`).
 struct PayloadBatchTests {

@@ -1,15 +1,15 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Synchronization
 import Testing
 
-@testable import BlockImport
+@testable import StarlingBlockImport
 
 struct PrefetchTests {
     /// Prefetches at once, and records the keys of the state that are first read outside a prefetch.

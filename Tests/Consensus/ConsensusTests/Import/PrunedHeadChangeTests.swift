@@ -1,10 +1,10 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Testing
 
 /// Rewinds and reorgs into pruned states or bodies.

@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import Execution
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 struct ReorganizationTests {

@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
-import TestChains
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestChains
 import Testing
 
 /// Nothing is executed; the state follows the chain by the access lists of its blocks.

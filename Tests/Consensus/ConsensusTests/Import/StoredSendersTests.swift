@@ -1,7 +1,7 @@
-import Chain
-import Consensus
-import Execution
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingStorage
 import Testing
 
 @Suite("Executing a block stores its senders")

@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 /// Blocks of the trusted chain, whose headers are in the store, join the local chain.

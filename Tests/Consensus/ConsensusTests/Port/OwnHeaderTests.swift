@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 @Suite("Headers of a chain of one's own")

@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
 private struct Yes: VoteContent, RLPStruct {

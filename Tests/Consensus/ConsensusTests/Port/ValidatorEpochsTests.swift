@@ -1,9 +1,9 @@
-import Chain
-import Consensus
-import EthCrypto
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Testing
 
 @Suite("Validators that change")

@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingStorage
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: monitoring of validators")
 struct AttendanceTests {

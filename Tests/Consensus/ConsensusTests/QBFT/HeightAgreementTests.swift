@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import EthCrypto
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: agreement on a block")
 struct HeightAgreementTests {

@@ -1,11 +1,11 @@
-import Chain
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 /// Breaks each rule of `MessageCheck` in isolation. A test's first verdict is for the same message without the
 /// violation.

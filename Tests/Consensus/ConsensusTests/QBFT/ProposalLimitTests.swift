@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: large proposals")
 struct ProposalLimitTests {

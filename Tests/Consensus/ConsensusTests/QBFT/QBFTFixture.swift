@@ -1,15 +1,15 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 /// A QBFT chain without a network, and the validators that decide its next block.
 struct QBFTFixture {

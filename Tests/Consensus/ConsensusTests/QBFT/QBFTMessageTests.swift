@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: messages match Besu's encoding")
 struct QBFTMessageTests {

@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: message forwarding")
 struct QBFTRelayTests {

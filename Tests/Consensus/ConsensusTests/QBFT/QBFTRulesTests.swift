@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("Rules of QBFT")
 struct QBFTRulesTests {

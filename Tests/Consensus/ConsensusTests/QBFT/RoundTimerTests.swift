@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: round timeouts and catching up")
 struct RoundTimerTests {

@@ -1,14 +1,14 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTrie
 import Testing
-import Trie
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: padding, oversized blocks and conflicts")
 struct UnusualMessageTests {

@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import EthCrypto
-import Primitives
-import TestChains
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingTestChains
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: validator set")
 struct ValidatorSetTests {

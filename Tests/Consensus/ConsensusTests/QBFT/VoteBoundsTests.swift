@@ -1,12 +1,12 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("QBFT: message limits per validator")
 struct VoteBoundsTests {

@@ -1,8 +1,8 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 @Suite("A proposer's choice among its votes")
 struct VoteChoiceTests {

@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 /// Tests each rule of `HeightAgreement` in isolation, by feeding one validator the others' messages.
 @Suite("QBFT: which votes a validator counts")

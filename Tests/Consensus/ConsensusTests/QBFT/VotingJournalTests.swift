@@ -1,11 +1,11 @@
-import DevP2P
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingDevP2P
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 import Testing
 
-@testable import QBFT
+@testable import StarlingQBFT
 
 /// Otherwise a validator could equivocate after a power failure.
 @Suite("QBFT: votes are persisted before they are sent")

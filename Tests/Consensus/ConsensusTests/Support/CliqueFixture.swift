@@ -1,11 +1,11 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 /// A node of a Clique chain without network: its store, and what makes and checks blocks.

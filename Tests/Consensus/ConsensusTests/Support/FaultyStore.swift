@@ -1,4 +1,4 @@
-import KeyValue
+import StarlingKeyValue
 import Synchronization
 
 /// A store that fails from a given write on, once, and remembers which batches were durable and which tables were scanned.

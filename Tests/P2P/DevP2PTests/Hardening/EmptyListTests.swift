@@ -1,10 +1,10 @@
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// Nil and empty lists wherever the base protocol has a field (go-ethereum's CVE-2020-26264 was a nil that a handler
 /// didn't expect; nim-eth#438 and Nethermind#12896 were malformed messages of this kind).

@@ -1,11 +1,11 @@
-import Primitives
-import RLP
-import RLPx
-import SansIO
-import TestVectors
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRLPx
+import StarlingSansIO
+import StarlingTestVectors
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// Too much of something allowed, and messages where there is nothing to say any more.
 @Suite("Hardening: floods, and messages out of turn")

@@ -1,10 +1,10 @@
-import Primitives
-import RLPx
-import SansIO
-import TestVectors
+import StarlingPrimitives
+import StarlingRLPx
+import StarlingSansIO
+import StarlingTestVectors
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// go-ethereum takes the memory for a frame as soon as its size is announced: 15 peers cost it 240 MiB. Here memory
 /// grows with the bytes that have come.

@@ -1,11 +1,11 @@
-import EthCrypto
-import Primitives
-import RLP
-import RLPx
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRLPx
+import StarlingSansIO
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// What strangers send before they have proved anything. All of it ends the connection silently, as in go-ethereum:
 /// there are no keys to say a reason with. Points off the curve are in `CurvePointTests`.

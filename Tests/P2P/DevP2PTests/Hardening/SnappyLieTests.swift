@@ -1,10 +1,10 @@
-import Primitives
-import RLPx
-import SansIO
-import TestVectors
+import StarlingPrimitives
+import StarlingRLPx
+import StarlingSansIO
+import StarlingTestVectors
 import Testing
 
-@testable import DevP2P
+@testable import StarlingDevP2P
 
 /// Compressed payloads that declare what they aren't (ethrex#1148, ethrex#6956, nimbus-eth2#1526: clients allocated what
 /// was declared).

@@ -1,10 +1,10 @@
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 /// Points that are none, wherever a key comes from a peer. What a careless implementation would compute from them is
 /// known to their maker, so that he could test guesses at the private key (CVE-2026-26315, go-ethereum#33669), or they

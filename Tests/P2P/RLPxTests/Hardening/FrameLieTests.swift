@@ -1,9 +1,9 @@
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import RLPx
+@testable import StarlingRLPx
 
 /// Frames whose header says one thing and whose bytes say another. All of them have good MACs where a peer can make
 /// good ones.

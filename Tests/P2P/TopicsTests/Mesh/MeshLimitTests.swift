@@ -1,8 +1,8 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
 import Testing
 
-@testable import Topics
+@testable import StarlingTopics
 
 @Suite("A topic's mesh: what bounds it, and who is listened to")
 struct MeshLimitTests {

@@ -1,7 +1,7 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
+import StarlingTopics
 import Testing
-import Topics
 
 /// Meshes of many nodes in memory, 50 ms apart: who gets what, how often, and what becomes of it when many die.
 @Suite("Topic meshes of many nodes")

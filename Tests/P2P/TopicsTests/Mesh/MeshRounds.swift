@@ -1,6 +1,6 @@
-import DevP2P
-import SansIO
-import Topics
+import StarlingDevP2P
+import StarlingSansIO
+import StarlingTopics
 
 /// One node's mesh with a clock, its peers being numbers. Topic 0 is open.
 struct MeshRounds {

@@ -1,7 +1,7 @@
-import DevP2P
-import SansIO
+import StarlingDevP2P
+import StarlingSansIO
+import StarlingTopics
 import Testing
-import Topics
 
 @Suite("A topic's mesh: who is in it")
 struct TopicMeshTests {

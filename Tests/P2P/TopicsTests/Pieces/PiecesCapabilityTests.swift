@@ -1,10 +1,10 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 import Testing
 
-@testable import Topics
+@testable import StarlingTopics
 
 @Suite("st.piece/1")
 struct PiecesCapabilityTests {

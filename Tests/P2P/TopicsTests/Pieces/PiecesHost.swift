@@ -1,11 +1,11 @@
-import DevP2P
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import Topics
+@testable import StarlingTopics
 
 /// An `st.piece/1` capability with three subscribed peers, whose round-trip times are 2, 4 and 200 ms.
 struct PiecesHost {

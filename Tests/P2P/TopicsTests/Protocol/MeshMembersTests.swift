@@ -1,10 +1,10 @@
-import DevP2P
-import Primitives
-import RLP
-import SansIO
+import StarlingDevP2P
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import Topics
+@testable import StarlingTopics
 
 /// A capability with one mesh, to which every peer subscribes. Only prunes have content on the wire.
 private struct OneMesh: Capability {

@@ -1,9 +1,9 @@
-import DevP2P
-import RLP
-import SansIO
+import StarlingDevP2P
+import StarlingRLP
+import StarlingSansIO
 import Testing
 
-@testable import Topics
+@testable import StarlingTopics
 
 /// One node with scripted neighbours. Every subscription has the number 0.
 private struct Node {

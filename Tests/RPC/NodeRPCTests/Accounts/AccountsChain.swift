@@ -1,15 +1,15 @@
-import Chain
-import EthNode
-import KeyValue
-import Networks
-import NodeCore
-import NodeRPC
+import StarlingBlocks
 import StarlingDevChain
+import StarlingEthNode
 import StarlingEthRPC
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRPC
 import StarlingRuntime
-import TestChains
-import TestVectors
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
 /// Runs a development chain with automine, set up as `starling dev` does it.

@@ -1,14 +1,14 @@
-import Chain
-import EthCrypto
-import Execution
 import Foundation
-import Networks
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestChains
 import StarlingTestIO
-import TestChains
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 @Suite("Accounts and rules of a development chain", .timeLimit(.minutes(3)))

@@ -1,8 +1,8 @@
-import Chain
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 @Suite("Transactions that the node fills in and signs", .timeLimit(.minutes(3)))

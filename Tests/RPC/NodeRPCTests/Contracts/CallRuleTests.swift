@@ -1,10 +1,10 @@
-import Chain
-import Execution
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingExecution
 import StarlingJSONRPC
-import TestChains
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
 @Suite("The rules that all methods for calls share")

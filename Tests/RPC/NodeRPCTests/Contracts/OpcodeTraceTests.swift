@@ -1,8 +1,8 @@
-import Chain
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 @Suite("The steps of an opcode trace")

@@ -1,7 +1,7 @@
-import Chain
-import Primitives
-import TestChains
-import TestVectors
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
 @Suite("Flat traces and the trace namespace", .timeLimit(.minutes(2)))

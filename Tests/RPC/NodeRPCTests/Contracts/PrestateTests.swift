@@ -1,11 +1,11 @@
-import Chain
-import EVM
-import Execution
-import Networks
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 @Suite("The prestate has every account that a transaction needs")

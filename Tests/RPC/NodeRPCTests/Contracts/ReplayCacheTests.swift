@@ -1,11 +1,11 @@
-import Chain
-import Execution
-import NodeRPC
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingExecution
 import StarlingJSONRPC
-import Storage
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 @Suite("Traces that start from cached transactions", .timeLimit(.minutes(3)))

@@ -1,8 +1,8 @@
-import Chain
-import Execution
-import KeyValue
-import Primitives
-import TestChains
+import StarlingBlocks
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingTestChains
 
 /// Contracts of a few instructions, in the genesis of a node whose own EVM executes them.
 enum TestContract: UInt8, CaseIterable {

@@ -1,12 +1,12 @@
-import Chain
-import Execution
-import Networks
-import NodeRPC
-import Primitives
-import RLP
+import StarlingBlocks
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
-import Storage
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 @testable import StarlingEthRPC

@@ -1,11 +1,11 @@
-import Chain
-import Execution
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingExecution
 import StarlingJSONRPC
-import Storage
-import TestChains
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
 @Suite("Traces, as go-ethereum gives them")

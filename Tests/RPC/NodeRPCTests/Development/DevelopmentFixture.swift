@@ -1,17 +1,17 @@
-import Chain
-import EthCrypto
-import EthNode
-import KeyValue
-import Networks
-import NodeCore
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingDevChain
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingEthRPC
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingPrimitives
 import StarlingRuntime
-import TestChains
-import TestVectors
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
 /// A development chain in this process, with shorthands for the calls that its tests repeat.

@@ -1,15 +1,15 @@
-import Chain
-import EVM
-import EthCrypto
-import Execution
-import KeyValue
-import Networks
-import NodeRPC
-import Primitives
+import StarlingBlocks
+import StarlingEVM
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
-import Storage
-import TestChains
-import TestVectors
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
 @Suite("Development chain: mining", .timeLimit(.minutes(3)))

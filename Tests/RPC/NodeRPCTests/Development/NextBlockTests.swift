@@ -1,9 +1,9 @@
-import Chain
-import KeyValue
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingJSONRPC
-import TestVectors
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 @Suite("Development chain: the time and fields of the next block", .timeLimit(.minutes(3)))

@@ -1,12 +1,12 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
-import TestChains
-import TestVectors
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTestChains
+import StarlingTestVectors
 import Testing
 
-@testable import EthNode
+@testable import StarlingEthNode
 
 @Suite("A development chain's pending block and pool", .timeLimit(.minutes(2)))
 struct PendingBlockTests {

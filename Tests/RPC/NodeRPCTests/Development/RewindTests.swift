@@ -1,6 +1,6 @@
-import NodeRPC
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingTestVectors
 import Testing
 
 @Suite("Development chain: filters and subscriptions after a rewind", .timeLimit(.minutes(3)))

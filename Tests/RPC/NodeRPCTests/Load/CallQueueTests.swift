@@ -1,9 +1,9 @@
 import Foundation
-import Primitives
+import StarlingPrimitives
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingJSONRPC
+@testable import StarlingNodeRPC
 
 /// Calls that wait, without threads: names of calls in the order in which they get one.
 @Suite("Whose call is next")

@@ -1,5 +1,5 @@
-import NodeRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
 import Testing
 
 @testable import StarlingDevChain

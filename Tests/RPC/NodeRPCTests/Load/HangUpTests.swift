@@ -1,11 +1,11 @@
 import NIOCore
 import NIOPosix
-import SansIO
+import StarlingSansIO
 import Synchronization
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingJSONRPC
+@testable import StarlingNodeRPC
 
 /// Clients that leave before the response. A test that finds the fault doesn't end by itself.
 @Suite("Nothing goes on for a client that has hung up", .timeLimit(.minutes(1)))

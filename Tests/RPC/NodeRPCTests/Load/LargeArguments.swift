@@ -1,5 +1,5 @@
-import Chain
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// Arguments of any size for the JSON-RPC methods, by the name of the parameter.
 enum LargeArguments {

@@ -1,7 +1,7 @@
 import Foundation
-import NodeRPC
 import StarlingDevChain
 import StarlingJSONRPC
+import StarlingNodeRPC
 import Testing
 
 /// Sends every method large arguments at two sizes, and compares the work.

@@ -1,9 +1,9 @@
-import Chain
 import Foundation
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingTestVectors
 import Testing
 
 /// Calls that take for ever, and others beside them. A test that finds the fault doesn't end by itself.

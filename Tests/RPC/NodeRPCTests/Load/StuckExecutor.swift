@@ -1,7 +1,7 @@
-import Chain
-import Execution
 import Foundation
-import Primitives
+import StarlingBlocks
+import StarlingExecution
+import StarlingPrimitives
 
 /// Never finishes a call to `contract` until it is released; others end at once.
 final class StuckExecutor: ContractExecutor {

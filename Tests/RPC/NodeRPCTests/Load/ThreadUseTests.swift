@@ -1,10 +1,10 @@
-import Chain
 import Dispatch
-import KeyValue
 import NIOPosix
-import NodeRPC
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingNodeRPC
+import StarlingTestVectors
 import Synchronization
-import TestVectors
 import Testing
 
 @testable import StarlingJSONRPC

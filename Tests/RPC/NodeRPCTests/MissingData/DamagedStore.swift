@@ -1,4 +1,4 @@
-import KeyValue
+import StarlingKeyValue
 import Synchronization
 
 /// A store in memory that records its reads, and fails one of them or lacks one record. Its snapshots share the fault.

@@ -1,21 +1,21 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthWire
-import Execution
-import KeyValue
-import Networks
-import Primitives
-import SansIO
+import StarlingBlocks
 import StarlingEngineAPI
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
-import Storage
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
-@testable import EthNode
-@testable import Gossip
-@testable import NodeRPC
-@testable import Sync
+@testable import StarlingEthNode
+@testable import StarlingGossip
+@testable import StarlingNodeRPC
+@testable import StarlingSync
 
 @Suite("A failed read or a missing record is an error, never an answer, a verdict or a penalty")
 struct MissingDataTests {

@@ -1,14 +1,14 @@
-import Chain
-import KeyValue
-import Primitives
+import StarlingBlocks
 import StarlingEthRPC
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
-import TestVectors
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
+@testable import StarlingNodeRPC
 
 @Suite("A partial answer is an error", .timeLimit(.minutes(3)))
 struct PartialAnswerTests {

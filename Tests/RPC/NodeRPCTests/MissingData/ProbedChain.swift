@@ -1,11 +1,11 @@
-import Chain
-import Execution
-import KeyValue
-import Networks
-import Primitives
-import SansIO
-import Storage
-import TestChains
+import StarlingBlocks
+import StarlingExecution
+import StarlingGenesis
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestChains
 import Testing
 
 /// A chain with contracts, logs, indexes and a reorg, and the check of operations on it under single faults.

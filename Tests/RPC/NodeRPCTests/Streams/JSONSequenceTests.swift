@@ -1,8 +1,8 @@
 import StarlingJSONRPC
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingHTTP
+@testable import StarlingNodeRPC
 
 @Suite("JSON values one after another")
 struct JSONSequenceTests {

@@ -1,9 +1,9 @@
 import Foundation
-import NodeRPC
 import StarlingHTTP
 import StarlingJSONRPC
+import StarlingNodeRPC
 import StarlingTestIO
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 @Suite("JSON-RPC over a Unix socket", .timeLimit(.minutes(1)))

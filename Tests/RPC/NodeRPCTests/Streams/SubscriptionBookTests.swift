@@ -1,4 +1,4 @@
-import JSONText
+import StarlingJSONText
 import Testing
 
 @testable import StarlingEthRPC

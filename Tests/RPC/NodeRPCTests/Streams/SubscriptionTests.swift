@@ -1,10 +1,10 @@
-import Chain
-import NodeRPC
-import Primitives
+import StarlingBlocks
 import StarlingJSONRPC
-import Storage
-import Sync
-import TestVectors
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingStorage
+import StarlingSync
+import StarlingTestVectors
 import Testing
 
 /// What an indexer knows from what it was told. It finds gaps and duplicates.

@@ -1,8 +1,8 @@
-import TestVectors
+import StarlingTestVectors
 import Testing
 
-@testable import NodeRPC
 @testable import StarlingJSONRPC
+@testable import StarlingNodeRPC
 
 @Suite("JSON-RPC over WebSocket", .timeLimit(.minutes(1)))
 struct WebSocketTests {

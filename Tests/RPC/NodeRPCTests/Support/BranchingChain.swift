@@ -1,8 +1,8 @@
-import Chain
-import KeyValue
-import Primitives
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
 import Testing
 
 /// Writes a chain into a store that often changes its mind: blocks of one transaction with one log.

@@ -1,21 +1,21 @@
-import Chain
-import Consensus
-import EthNode
-import Execution
 import Foundation
-import KeyValue
-import Networks
-import NodeCore
-import NodeRPC
-import NodeRecord
-import PeerBook
-import Primitives
-import RLP
-import SansIO
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthNode
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
+import StarlingRLP
 import StarlingRuntime
-import Storage
-import TestVectors
+import StarlingSansIO
+import StarlingStorage
+import StarlingTestVectors
 import Testing
 
 /// A node with the test chain of ethereum/execution-apis, which its own EVM has executed from the first block on: from Frontier to Amsterdam,

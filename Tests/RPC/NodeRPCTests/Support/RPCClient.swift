@@ -1,6 +1,6 @@
-import NodeRPC
 import StarlingJSONRPC
-import TestVectors
+import StarlingNodeRPC
+import StarlingTestVectors
 import Testing
 
 /// Calls methods of a server over HTTP.

@@ -1,6 +1,6 @@
 import NIOCore
 import NIOPosix
-import TestVectors
+import StarlingTestVectors
 import Testing
 
 /// One connection that stays open, over WebSocket or the Unix socket.

@@ -1,26 +1,26 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import EthNode
-import Execution
-import KeyValue
-import Networks
-import NodeCore
-import NodeRPC
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingExecution
+import StarlingGenesis
 import StarlingJSONRPC
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
 import StarlingRuntime
-import Storage
-import Sync
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
+import StarlingTestChains
 import Synchronization
-import TestChains
 import Testing
 
-@testable import Gossip
+@testable import StarlingGossip
 
 /// A node without a network: a real chain, executor and pool, sealed by hand.
 final class TestNode: NodeAccess {

@@ -1,6 +1,6 @@
 import Logging
-import NodeRPC
 import StarlingJSONRPC
+import StarlingNodeRPC
 
 /// Runs a server on a free port of loopback for the time of `body`.
 func withServer<Value>(

@@ -1,5 +1,5 @@
-import EthereumTests
 import Foundation
+import StarlingEthereumTests
 
 @main
 enum Conformance {

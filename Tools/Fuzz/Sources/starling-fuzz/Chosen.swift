@@ -1,5 +1,5 @@
-import FuzzTargets
 import Glibc
+import StarlingFuzzTargets
 
 /// What this process is to fuzz. libFuzzer's callback can reach nothing but what is global.
 enum Chosen {

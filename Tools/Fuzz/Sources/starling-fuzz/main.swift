@@ -1,6 +1,6 @@
-import FuzzTargets
 import Glibc
 import LibFuzzer
+import StarlingFuzzTargets
 
 // ./Tools/fuzz runs this program, and says by the environment what it is to do: libFuzzer starts it again by itself,
 // with other arguments.

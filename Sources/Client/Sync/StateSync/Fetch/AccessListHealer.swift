@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Execution
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// Heals a state that was downloaded from several pivots by applying block access lists (EIP-7928, EIP-8189).
 ///

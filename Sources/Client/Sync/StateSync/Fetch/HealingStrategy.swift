@@ -1,7 +1,7 @@
-import Chain
-import DevP2P
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingSansIO
+import StarlingStorage
 
 /// Chooses how to heal a state that was downloaded from several pivots: with access lists if peers have them, otherwise
 /// by comparing trie nodes.

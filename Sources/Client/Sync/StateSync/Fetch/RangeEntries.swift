@@ -1,8 +1,8 @@
-import Chain
-import Primitives
-import RLP
-import Storage
-import Trie
+import StarlingBlocks
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTrie
 
 /// The trie entries of a range response. The proof verifies that the keys ascend.
 struct RangeEntries {

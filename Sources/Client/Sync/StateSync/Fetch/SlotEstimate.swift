@@ -1,5 +1,5 @@
-import Primitives
-import Storage
+import StarlingPrimitives
+import StarlingStorage
 
 /// Estimates how many slots of partly downloaded contracts are still missing.
 ///

@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingStorage
 
 /// The accounts and slots of the pivot's state that differ from the local state.
 struct StateChanges: Sendable {

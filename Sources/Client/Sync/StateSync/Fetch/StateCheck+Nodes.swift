@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import Storage
-import Trie
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTrie
 
 // Healing with trie nodes: compares the pivot's tries with the local ones, and skips equal subtries.
 extension StateCheck {

@@ -1,10 +1,10 @@
-import Chain
-import EthCrypto
-import KeyValue
-import Primitives
-import RLP
-import Storage
-import Trie
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingTrie
 
 // Checks account and storage ranges against their proofs, and bytecode against its hash.
 extension StateCheck {

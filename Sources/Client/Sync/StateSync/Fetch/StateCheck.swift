@@ -1,8 +1,8 @@
-import Chain
-import KeyValue
-import Primitives
-import RLP
-import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// Verifies a `snap` response, and collects the data to store and the work that remains.
 struct StateCheck: Sendable {

@@ -1,7 +1,7 @@
-import DevP2P
-import EthWire
-import SansIO
-import Storage
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingSansIO
+import StarlingStorage
 
 // Turns missing parts into requests, and responses into checks.
 extension StateDownloader: Downloader {

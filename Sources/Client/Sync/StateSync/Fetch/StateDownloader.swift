@@ -1,9 +1,9 @@
-package import Chain
-package import DevP2P
-package import EthWire
-import Primitives
-package import SansIO
-import Storage
+package import StarlingBlocks
+package import StarlingDevP2P
+package import StarlingEthWire
+import StarlingPrimitives
+package import StarlingSansIO
+import StarlingStorage
 
 /// Downloads the state of a recent block, the *pivot*, over `snap`, and writes it to the state tables.
 ///

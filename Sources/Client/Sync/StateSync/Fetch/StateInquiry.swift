@@ -1,7 +1,7 @@
-import DevP2P
-import EthWire
-import SansIO
-import Storage
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingSansIO
+import StarlingStorage
 
 /// Checks that a peer serves the state of a block, before the node discards its own state for it.
 ///

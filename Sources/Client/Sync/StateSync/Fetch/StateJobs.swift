@@ -1,4 +1,4 @@
-import DevP2P
+import StarlingDevP2P
 
 /// The parts of the state that peers were asked for. Several may be asked for the same job, and the first valid response ends it.
 struct StateJobs: Sendable {

@@ -1,6 +1,6 @@
 import DequeModule
-import Primitives
-import Storage
+import StarlingPrimitives
+import StarlingStorage
 
 /// The work queue of a state download: the parts that are missing and not in flight.
 struct StateParts: Sendable {

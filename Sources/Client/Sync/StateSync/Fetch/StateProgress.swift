@@ -1,7 +1,7 @@
-package import Chain
-import Primitives
-import RLP
-import Storage
+package import StarlingBlocks
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
 
 /// The progress of a state download, which is stored with the missing parts.
 package struct StateProgress: Hashable, Sendable {

@@ -1,8 +1,8 @@
-import DevP2P
-import EthWire
-import Primitives
-import Storage
-import Trie
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingStorage
+import StarlingTrie
 
 /// A request in flight for a part of the state.
 struct StateRequest: Sendable {

@@ -1,7 +1,7 @@
-import Chain
-import KeyValue
-import Primitives
-package import Storage
+import StarlingBlocks
+import StarlingKeyValue
+import StarlingPrimitives
+package import StarlingStorage
 
 /// Work for a worker thread: checks and stores a response, or computes the tries.
 ///

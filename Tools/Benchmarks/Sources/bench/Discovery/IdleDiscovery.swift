@@ -1,12 +1,12 @@
-import Discovery
-import EthCrypto
 import Foundation
-import NodeCore
-import NodeRecord
-import PeerBook
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPeerBook
+import StarlingPrimitives
 import StarlingRuntime
+import StarlingSansIO
 
 /// What discovery costs a node that has found everybody: its table is as full as in a network of some 30,000 nodes, which
 /// all take part in discovery themselves. They are in a process of their own.

@@ -1,14 +1,14 @@
-import DevP2P
-import Discovery
-import EthCrypto
-import EthNode
 import Foundation
-import KeyValue
-import NodeCore
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingRuntime
+import StarlingSansIO
 
 /// Pings of discv5 that a whole node answers, on real sockets: from many nodes with a session each, because a node answers each
 /// of them a limited number of times.

@@ -1,9 +1,9 @@
 import CBench
-import Discovery
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Packets of discv5, from the datagram to the message, as a node decodes them. go-ethereum's benchmarks `V5_DecodePing` and
 /// `V5_DecodeHandshakePingSecp256k1` do the same.

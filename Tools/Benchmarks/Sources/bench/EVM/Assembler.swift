@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Code of the EVM from words: instructions by name, numbers to push, and places (`again:`), which are pushed by their name.
 func assemble(_ text: String) throws -> [UInt8] {

@@ -1,13 +1,13 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
 import Foundation
-import KeyValue
-import Primitives
-import RocksStore
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
+import StarlingSansIO
+import StarlingStorage
 
 /// Blocks of 60 million gas, a third of it for transfers and the rest for those of a token, imported into RocksDB on one core.
 enum BlockImport {

@@ -1,6 +1,6 @@
-import Chain
 import Foundation
-import Primitives
+import StarlingBlocks
+import StarlingPrimitives
 
 /// Other EVMs, as processes that get the same accounts and inputs in a genesis file.
 struct EVMPeers {

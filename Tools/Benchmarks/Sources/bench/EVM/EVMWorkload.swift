@@ -1,7 +1,7 @@
-import Chain
-import EthCrypto
 import Foundation
-import Primitives
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
 
 /// A contract that does something as often as its input says. Each EVM runs the same bytes.
 struct EVMWorkload {

@@ -1,4 +1,4 @@
-import Primitives
+import StarlingPrimitives
 
 /// Examples/contracts/Token.vy, compiled by Vyper 0.4.3 with its default settings: `vyper -f bytecode_runtime`.
 enum TokenCode {

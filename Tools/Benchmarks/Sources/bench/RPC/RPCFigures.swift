@@ -1,17 +1,17 @@
-import Chain
-import Consensus
-import EthCrypto
-import EthNode
-import Execution
 import Foundation
-import KeyValue
-import NodeCore
-import NodeRPC
-import Primitives
-import RocksStore
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingEthNode
 import StarlingEthRPC
+import StarlingExecution
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRPC
+import StarlingPrimitives
+import StarlingRocksStore
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 /// What one client waits for an answer, beside others with long calls: the time on the clock, from the request to the response.
 ///

@@ -1,14 +1,14 @@
-import Chain
-import Consensus
-import EthCrypto
-import Execution
 import Foundation
-import KeyValue
-import Primitives
-import RLP
-import RocksStore
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingEngines
+import StarlingEthCrypto
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRocksStore
+import StarlingSansIO
+import StarlingStorage
 
 /// Headers, transactions, blocks.
 enum ChainFigures {

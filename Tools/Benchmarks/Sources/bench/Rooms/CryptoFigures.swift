@@ -1,7 +1,7 @@
 import CBench
-import EthCrypto
-import Primitives
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Hashes and signatures.
 enum CryptoFigures {

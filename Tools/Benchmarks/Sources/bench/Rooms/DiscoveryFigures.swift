@@ -1,9 +1,9 @@
 import CBench
-import Discovery
-import EthCrypto
-import NodeRecord
-import Primitives
-import SansIO
+import StarlingDiscovery
+import StarlingEthCrypto
+import StarlingNodeRecord
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The table, datagrams, and discovery as a part of a whole node.
 enum DiscoveryFigures {

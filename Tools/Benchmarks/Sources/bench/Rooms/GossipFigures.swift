@@ -1,8 +1,8 @@
-import Chain
-import EthCrypto
-import Gossip
-import Primitives
-import SansIO
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingGossip
+import StarlingPrimitives
+import StarlingSansIO
 
 /// Blocks as they travel.
 enum GossipFigures {

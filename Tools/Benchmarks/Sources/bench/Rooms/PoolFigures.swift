@@ -1,15 +1,15 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthNode
-import EthWire
-import Execution
-import Gossip
-import KeyValue
-import Primitives
-import RLP
-import SansIO
-import Storage
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingEthWire
+import StarlingExecution
+import StarlingGossip
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingStorage
 
 /// The transaction pool: 100,000 transactions in three orders, all checks of one, and what it takes to publish it.
 enum PoolFigures {

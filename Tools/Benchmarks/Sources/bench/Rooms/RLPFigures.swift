@@ -1,5 +1,5 @@
-import Primitives
-import RLP
+import StarlingPrimitives
+import StarlingRLP
 
 /// Lists of integers, as go-ethereum's `BenchmarkDecodeUints` and `BenchmarkEncodeU256Ints` have them.
 enum RLPFigures {

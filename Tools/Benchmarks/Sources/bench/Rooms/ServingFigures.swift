@@ -1,13 +1,13 @@
-import Chain
-import DevP2P
-import EthWire
-import Execution
 import Foundation
-import KeyValue
-import Primitives
-import RocksStore
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthWire
+import StarlingExecution
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRocksStore
+import StarlingStorage
+import StarlingSync
 
 /// Responses to peers that sync, from the request to the compressed message, with a real database.
 ///

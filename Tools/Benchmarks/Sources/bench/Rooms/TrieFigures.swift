@@ -1,9 +1,9 @@
-import Chain
-import EthCrypto
-import Primitives
-import RLP
-import SansIO
-import Trie
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLP
+import StarlingSansIO
+import StarlingTrie
 
 /// Roots and proofs, over the entries that go-ethereum's benchmarks use.
 enum TrieFigures {

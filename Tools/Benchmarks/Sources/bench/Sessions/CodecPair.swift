@@ -1,8 +1,8 @@
 import CBench
-import EthCrypto
-import Primitives
-import RLPx
-import SansIO
+import StarlingEthCrypto
+import StarlingPrimitives
+import StarlingRLPx
+import StarlingSansIO
 
 /// Two frame codecs, one sealing what the other opens.
 struct CodecPair: ~Copyable {

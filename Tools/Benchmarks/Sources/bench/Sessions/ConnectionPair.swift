@@ -1,6 +1,6 @@
-import DevP2P
-import EthCrypto
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingSansIO
 
 /// Two ends of one connection, ready, with a capability of a few messages.
 struct ConnectionPair: ~Copyable {

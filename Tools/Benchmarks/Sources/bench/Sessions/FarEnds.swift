@@ -1,9 +1,9 @@
-import DevP2P
-import EthCrypto
-import EthWire
 import Foundation
-import Primitives
-import SansIO
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingSansIO
 
 /// The process with the other ends of the idle connections: as many peers as told, each with a key of its own.
 ///

@@ -1,7 +1,7 @@
 import CBench
-import EthCrypto
-import RLPx
-import SansIO
+import StarlingEthCrypto
+import StarlingRLPx
+import StarlingSansIO
 
 /// Whole handshakes against the curve operations that they consist of.
 enum HandshakeRace {

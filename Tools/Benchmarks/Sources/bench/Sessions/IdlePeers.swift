@@ -1,13 +1,13 @@
 import CBench
-import DevP2P
-import EthCrypto
-import EthNode
 import Foundation
-import KeyValue
-import NodeCore
-import NodeRecord
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthNode
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
 import StarlingRuntime
-import Storage
+import StarlingStorage
 
 /// Memory of a whole node with 1,000 peers that are connected and silent: real sockets, an `eth` session each. The far
 /// ends are in a process of their own, so that all that this one takes is the node's.

@@ -1,6 +1,6 @@
 import CBench
-import DevP2P
 import Foundation
+import StarlingDevP2P
 
 /// One connection over loopback TCP, one thread that writes and one that reads: the shape of go-ethereum's
 /// `BenchmarkThroughput`. Plain sockets, so that it is the protocol that is measured and not an event loop. In turns

@@ -1,12 +1,12 @@
 import CBench
-import DevP2P
-import EthCrypto
-import KeyValue
-import NodeCore
-import NodeRecord
-import Primitives
-import RLP
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingNodeCore
+import StarlingNodeRecord
+import StarlingPrimitives
 import StarlingQUIC
+import StarlingRLP
 import StarlingRuntime
 
 /// QUIC beside TCP, between whole nodes on loopback. Both ends run in this process, so each figure covers both.

@@ -1,9 +1,9 @@
-import Chain
-import EthWire
-import Primitives
-import RLP
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingEthWire
+import StarlingPrimitives
+import StarlingRLP
+import StarlingStorage
+import StarlingSync
 
 /// A range of a trie as a response proves it, decoded.
 struct ProvenRange {

@@ -1,13 +1,13 @@
-import Chain
-import EthCrypto
 import Foundation
-import KeyValue
-import Primitives
-import RLP
-import RocksStore
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingEthCrypto
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRocksStore
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// A state in a database of its own, which peers can fetch.
 struct SourceState {

@@ -1,12 +1,12 @@
-import Chain
-import DevP2P
-import EthCrypto
-import EthWire
-import KeyValue
-import Primitives
-import SansIO
-import Storage
-import Sync
+import StarlingBlocks
+import StarlingDevP2P
+import StarlingEthCrypto
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingSansIO
+import StarlingStorage
+import StarlingSync
 
 /// Fetches a state as a node does, from a server in the same process, and takes the time of each part.
 struct StateFetch {

@@ -1,13 +1,13 @@
-import Chain
-import EthWire
 import Foundation
-import KeyValue
-import Primitives
-import RLP
-import RocksStore
-import Storage
-import Sync
-import Trie
+import StarlingBlocks
+import StarlingEthWire
+import StarlingKeyValue
+import StarlingPrimitives
+import StarlingRLP
+import StarlingRocksStore
+import StarlingStorage
+import StarlingSync
+import StarlingTrie
 
 /// A state that is fetched from peers by `snap`.
 ///

@@ -1,0 +1,23 @@
+package import ArgumentParser
+import Foundation
+import StarlingCommandSupport
+import StarlingFiles
+package import StarlingLab
+
+package struct JUnitOption: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Write the results to this file as JUnit XML.", valueName: "file"), completion: .file())
+    package var junit: String?
+
+    package init() {}
+
+    package func write(_ verdicts: [Report.Verdict], suite: String, seconds: Double) throws {
+        guard let junit else { return }
+        do throws(FileError) {
+            try Folder.make(URL(fileURLWithPath: junit).deletingLastPathComponent().path)
+            try AtomicFile.write(JUnit.text(verdicts, suite: suite, seconds: seconds).utf8, to: junit)
+        } catch {
+            throw CleanExit.failure("--junit: \(error)")
+        }
+    }
+}

@@ -1,0 +1,3 @@
+import StarlingCommands
+
+await StarlingProgram.main()

@@ -1,0 +1,93 @@
+import StarlingFaults
+import StarlingLab
+import StarlingSansIO
+import Synchronization
+
+/// Performs the actions of a `RunMachine` on a cluster, in real time.
+///
+/// Faults and node actions each have a task of their own, so that a node that is slow to respond delays no fault.
+final class ClusterDriver: Sendable {
+    private struct State {
+        var machine: RunMachine
+        var queue: ActionQueue<FaultSchedule.Event> = .init()
+        var nodeActions: [NodeAction] = []
+        var failures: [String] = []
+    }
+
+    private static let pollInterval: Duration = .milliseconds(20)
+
+    private let state: Mutex<State>
+    private let nodeOperator: ProcessOperator
+    private let users: PlaybookUsers?
+    private let start: ContinuousClock.Instant
+    private let tell: @Sendable (String, _ second: Double) -> Void
+
+    /// - Parameter tell: reports that a fault has begun or ended.
+    init(
+        _ machine: RunMachine, _ nodeOperator: ProcessOperator, _ users: PlaybookUsers?, start: ContinuousClock.Instant,
+        tell: @escaping @Sendable (String, Double) -> Void
+    ) {
+        state = Mutex(State(machine: machine))
+        self.nodeOperator = nodeOperator
+        self.users = users
+        self.start = start
+        self.tell = tell
+    }
+
+    /// The faults that the cluster has refused.
+    var failures: [String] { state.withLock(\.failures) }
+
+    func withMachine<Value: Sendable>(_ body: (inout RunMachine) -> Value) -> Value {
+        state.withLock { body(&$0.machine) }
+    }
+
+    /// Runs until its task is cancelled.
+    func run(_ control: ControlServer, _ roster: Roster) async {
+        async let performed: Void = performNodeActions()
+        var told = withMachine(\.disruptions)
+        repeat {
+            for (second, disruptions) in takeChanges(at: (ContinuousClock.now - start).inSeconds) {
+                var request: ControlRequest = .init(.replace(disruptions))
+                // A playbook can only wipe the chain that it has created.
+                request.isForced = true
+                do { _ = try await control.reply(to: request) } catch {
+                    state.withLock { $0.failures.append("a fault wasn't applied: \(error)") }
+                }
+                for line in disruptions.news(since: told, roster) { tell(line, second) }
+                told = disruptions
+            }
+        } while (try? await Task.sleep(for: Self.pollInterval)) != nil
+        await performed
+    }
+
+    /// Applies the fault events that are due, and dispatches the state machine's actions.
+    private func takeChanges(at now: Double) -> [(second: Double, disruptions: [Disruption])] {
+        state.withLock { state in
+            var changes: [(second: Double, disruptions: [Disruption])] = []
+            while true {
+                for action in state.machine.takeActions() {
+                    switch action {
+                    case .schedule(let event, let at): state.queue.add(event, at: at)
+                    case .disrupt(let disruptions, _): changes.append((now, disruptions))
+                    case .perform(let nodeAction): state.nodeActions.append(nodeAction)
+                    case .endLoad: users?.endLoad()
+                    }
+                }
+                guard let (second, event) = state.queue.next(until: now) else { return changes }
+                let before = state.machine.disruptions
+                let running = (0..<state.machine.record.nodes).map { !before.fault(of: $0).life.isDown }
+                state.machine.follow(event, at: second, running: running)
+            }
+        }
+    }
+
+    private func performNodeActions() async {
+        while (try? await Task.sleep(for: Self.pollInterval)) != nil {
+            for nodeAction in state.withLock({ exchange(&$0.nodeActions, with: []) }) where !Task.isCancelled {
+                var refusal: String?
+                do { try await nodeOperator.perform(nodeAction) } catch { refusal = "\(error)" }
+                withMachine { $0.complete(nodeAction.id, refusal: refusal) }
+            }
+        }
+    }
+}

@@ -1,9 +1,0 @@
-package import Chain
-import Consensus
-
-extension Scenario {
-    package var isProofOfStake: Bool { consensus is ProofOfStake.Type }
-
-    /// The fork of the genesis block in the simulator; nil for London.
-    package var simulatedFork: Fork? { fork ?? (isProofOfStake ? .osaka : nil) }
-}

@@ -1,8 +1,0 @@
-import Faults
-package import PeerBook
-
-extension PenaltyCheck.Case: CustomStringConvertible {
-    package var description: String {
-        "\(Roster.name(by)) penalizes \(Roster.name(of)) for \(offence) at \(Text.short(at)) s"
-    }
-}
