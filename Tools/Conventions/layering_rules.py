@@ -21,7 +21,7 @@ P2P_MODULES = {
 KERNEL_MODULES = {"DevP2P", "Discovery", "PeerBook", "Topics", "NodeCore"}
 CHAIN_MODULES = {"Blocks", "Trie", "EthWire", "Storage", "Execution", "Engines", "Gossip", "Sync", "EthNode"}
 # A node consists of these layers and modules, and of their dependencies.
-NODE_LAYERS = {"Core", "P2P", "Blocks", "Engines", "Client", "RPC", "Extensions"}
+NODE_LAYERS = {"Core", "P2P", "Chain", "Consensus", "Client", "RPC", "Extensions"}
 NODE_MODULES = {"CommandSupport", "NodeCommands"}
 
 

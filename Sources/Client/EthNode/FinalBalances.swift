@@ -1,16 +1,16 @@
 import StarlingBlocks
 import StarlingExecution
-package import StarlingKeyValue
-package import StarlingPrimitives
+public import StarlingKeyValue
+public import StarlingPrimitives
 import StarlingStorage
 
 /// Reads the account balances that peer admission uses as stakes.
-package enum FinalBalances {
+public enum FinalBalances {
     /// On a chain that has declared no block final, the block this far below the head counts as final.
     private static let confirmations: UInt64 = 16
 
     /// Reads balances in the newest final block that the node has executed. Use it as `AdmissionOptions.stakes`.
-    @Sendable package static func read(_ accounts: [Address], in store: any KeyValueStore) -> [Address: UInt256]? {
+    @Sendable public static func read(_ accounts: [Address], in store: any KeyValueStore) -> [Address: UInt256]? {
         try? balances(of: accounts, ChainStore(store))
     }
 

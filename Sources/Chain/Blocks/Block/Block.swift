@@ -3,7 +3,7 @@ public import StarlingRLP
 
 /// A block: header and body. Its RLP is that of the NewBlock message: `[header, transactions, ommers, withdrawals?]`.
 ///
-/// The hash is that of the header; `Consensus` checks whether the body belongs to the header.
+/// The hash is that of the header; the importer checks whether the body belongs to the header.
 public struct Block: Hashable, Sendable {
     /// The block's header.
     public let header: Header

@@ -4,7 +4,7 @@ import StarlingRLPx
 extension OutboundMessage {
     /// Encodes and compresses a message of a capability that has one version.
     ///
-    /// For programs that use a `PeerConnection` without a node; a `CapabilityContext` does this itself.
+    /// A `CapabilityContext` does this itself.
     public init(_ message: some CapabilityMessage, capability: Int) {
         self.init(message, version: 0, capability: capability)
     }
