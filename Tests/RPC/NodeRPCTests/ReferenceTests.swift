@@ -1,22 +1,27 @@
 import Foundation
 import StarlingJSONRPC
-import StarlingNodeRPC
 import StarlingTestVectors
 import Testing
 
-/// `docs/reference/rpc.md` is what the tables of methods say. With `STARLING_REGENERATE=1` in the environment it is written anew.
+@testable import StarlingNodeRPC
+
+/// The table at the end of `docs/reference/rpc.md` lists the methods. `STARLING_REGENERATE=1` in the environment rewrites it.
 @Suite("The reference of the methods")
 struct ReferenceTests {
     static let page = TestVectors.repository
         .appendingPathComponent("docs/reference/rpc.md")
 
     @Test func pageIsUpToDate() throws {
+        var found = try String(contentsOf: Self.page, encoding: .utf8)
+        let marker = try #require(found.range(of: "--filter ReferenceTests -->\n"))
+        let expected =
+            String(found[..<marker.upperBound]) + "\n" + RPCMethod.tableHead + RPCMethod.all.map(\.row).joined()
         if ProcessInfo.processInfo.environment["STARLING_REGENERATE"] == "1" {
-            try Data(RPCMethod.reference.utf8).write(to: Self.page)
+            try Data(expected.utf8).write(to: Self.page)
+            found = expected
         }
-        let found = try String(contentsOf: Self.page, encoding: .utf8)
         #expect(
-            found == RPCMethod.reference,
+            found == expected,
             "write docs/reference/rpc.md anew: STARLING_REGENERATE=1 swift test --filter ReferenceTests")
     }
 
