@@ -18,13 +18,6 @@ public struct ChainStatus: Sendable {
     public let queuedCount: Int
     /// The progress of the download; nil while the node follows the head of the chain.
     public let sync: DownloadProgress?
-
-    package init(head: ChainHead, pendingCount: Int, queuedCount: Int, sync: DownloadProgress?) {
-        self.head = head
-        self.pendingCount = pendingCount
-        self.queuedCount = queuedCount
-        self.sync = sync
-    }
 }
 
 /// The status of a peer's chain.
@@ -35,11 +28,6 @@ public struct ChainPeerStatus: Sendable {
     public let responses: ResponseRecord?
     /// What the peer is asked for.
     package var downloads: [PeerDownload] = []
-
-    package init(head: PeerHead?, responses: ResponseRecord?) {
-        self.head = head
-        self.responses = responses
-    }
 }
 
 /// The state of a node's chain: the part that `EthNode` adds to a `NodeSnapshot`.

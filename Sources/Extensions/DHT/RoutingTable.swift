@@ -22,8 +22,6 @@ struct RoutingTable: Sendable {
     /// The latest nodes that stopped responding. After an outage, they serve as bootstrap nodes.
     private(set) var lost: [Endpoint] = []
 
-    init(localID: Hash20) { self.localID = localID }
-
     subscript(endpoint: Endpoint) -> Entry? { index(of: endpoint).map { entries[$0] } }
 
     /// Whether the contact is new, and would be added if it responded.

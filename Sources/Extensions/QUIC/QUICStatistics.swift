@@ -14,8 +14,6 @@ package struct QUICStatistics: Hashable, Sendable {
     /// Validated changes of a peer's address.
     package var migrations: Int = 0
 
-    package init() {}
-
     var namedMetrics: [NamedMetric] {
         [
             .gauge("quic_connections", "Open QUIC connections, including pending ones.", Double(openConnections)),

@@ -56,11 +56,6 @@ struct RelayContext<Message: RelayMessage> {
     var random: NodeRandom
     private(set) var actions: [Action] = []
 
-    init(now: Instant, random: NodeRandom) {
-        self.now = now
-        self.random = random
-    }
-
     mutating func send(_ message: Message, to peer: Int) { actions.append(.send(message, to: peer)) }
 
     mutating func send(_ message: Message, to peers: some Sequence<Int>) {

@@ -1,11 +1,12 @@
 import StarlingBlocks
 import StarlingEthCrypto
-import StarlingEthNode
 import StarlingKeyValue
 import StarlingNodeCore
 import StarlingPrimitives
 import StarlingSansIO
 import Testing
+
+@testable import StarlingEthNode
 
 @Suite("Standing still is told of")
 struct StandstillTests {

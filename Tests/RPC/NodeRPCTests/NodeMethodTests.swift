@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingEthCrypto
-import StarlingEthNode
 import StarlingJSONRPC
 import StarlingNodeCore
 import StarlingNodeRPC
@@ -16,6 +15,7 @@ import StarlingTestVectors
 import Testing
 
 @testable import StarlingDevP2P
+@testable import StarlingEthNode
 
 @Suite("web3_*, net_*, txpool_*, admin_*, rpc_*, starling_*")
 struct NodeMethodTests {

@@ -1,17 +1,15 @@
-package import ArgumentParser
+import ArgumentParser
 import Foundation
 import StarlingCommandSupport
 import StarlingFiles
-package import StarlingLab
+import StarlingLab
 
-package struct JUnitOption: ParsableArguments {
+struct JUnitOption: ParsableArguments {
     @Option(
         help: ArgumentHelp("Write the results to this file as JUnit XML.", valueName: "file"), completion: .file())
-    package var junit: String?
+    var junit: String?
 
-    package init() {}
-
-    package func write(_ verdicts: [Report.Verdict], suite: String, seconds: Double) throws {
+    func write(_ verdicts: [Report.Verdict], suite: String, seconds: Double) throws {
         guard let junit else { return }
         do throws(FileError) {
             try Folder.make(URL(fileURLWithPath: junit).deletingLastPathComponent().path)

@@ -15,13 +15,6 @@ struct LineLog: LogHandler {
         set { output.levels.common = newValue }
     }
 
-    init(label: String, part: LogPart, format: LogFormat, output: LogOutput) {
-        self.label = label
-        self.part = part
-        self.format = format
-        self.output = output
-    }
-
     subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }
         set { metadata[key] = newValue }

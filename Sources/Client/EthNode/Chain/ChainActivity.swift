@@ -22,8 +22,6 @@ package struct ChainActivity: Hashable, Sendable {
     /// The delay from the first announcement or arrival to the end of the import, for blocks that peers have pushed.
     package var delaySinceHeard = DelayHistogram()
 
-    package init() {}
-
     mutating func record(_ work: ChainQueue.Work, _ result: ChainJobResult, _ node: ChainContext) {
         let new = result.outcome.imported.dropFirst(result.outcome.knownCount)
         importedBlocks += UInt64(new.count)

@@ -17,13 +17,6 @@ public struct UnknownFork: Hashable, Sendable {
 
     /// An activation above this value is a timestamp rather than a block number. It is the time of mainnet's launch.
     static let timeThreshold: UInt64 = 1_438_269_973
-
-    package init(forkID: String, activation: UInt64, isActive: Bool, ranges: Int) {
-        self.forkID = forkID
-        self.activation = activation
-        self.isActive = isActive
-        self.ranges = ranges
-    }
 }
 
 /// Compares other nodes' fork IDs with the local fork schedule. Each address range has one vote: its latest fork ID.

@@ -76,13 +76,6 @@ package struct Standstill: Sendable {
         package var next: [Address]
         /// The minimum number of signers that must be running for the chain to advance.
         package var needed: Int
-
-        package init(count: Int, includesSealer: Bool, next: [Address], needed: Int) {
-            self.count = count
-            self.includesSealer = includesSealer
-            self.next = next
-            self.needed = needed
-        }
     }
 
     private enum Cause: CaseIterable {

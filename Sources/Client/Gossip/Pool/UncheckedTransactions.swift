@@ -16,8 +16,6 @@ package struct UncheckedLimits: Hashable, Sendable {
     package var bytesPerSecond = 256 << 10
     /// How long a transaction of a peer stays. By then, every peer that wants it has fetched it.
     package var lifetime = Duration.seconds(600)
-
-    package init() {}
 }
 
 /// Transactions that pass the stateless checks, from senders whose accounts are unknown here. The node can't tell

@@ -18,8 +18,6 @@ struct GossipPeers: Sendable {
     /// When to look at the backlogs and the deferred transactions again.
     var retryDue: Instant?
 
-    init(shortIDs: ShortIDExchange) { self.shortIDs = shortIDs }
-
     var isEmpty: Bool { states.isEmpty }
 
     /// The index of a peer in `states`; nil if it isn't there.

@@ -10,9 +10,7 @@ import StarlingTrie
 /// It serves the states whose tries are kept, as go-ethereum does. For another state the response is empty.
 package struct StateServer: Sendable {
     /// The error for a request that no correct node sends. It gets no response.
-    package struct InvalidRequest: Error, Hashable, Sendable {
-        init() {}
-    }
+    package struct InvalidRequest: Error, Hashable, Sendable {}
 
     /// go-ethereum's limit of a response, in bytes.
     package static let maxBytes = 2 << 20

@@ -55,6 +55,4 @@ package struct CrawlResult: Hashable, Sendable {
     package internal(set) var received = Traffic()
     /// The hash of all datagrams that the crawler has sent, with their times. Identical runs have the same hash.
     package internal(set) var trace = Hash32()
-
-    init(alive: Int) { self.alive = alive }
 }

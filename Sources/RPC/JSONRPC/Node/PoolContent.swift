@@ -9,11 +9,6 @@ package struct PoolContent: Sendable {
     package struct Entry: Sendable {
         package var sender: Address
         package var transactions: [Transaction]
-
-        package init(sender: Address, transactions: [Transaction]) {
-            self.sender = sender
-            self.transactions = transactions
-        }
     }
 
     /// Transactions that can be executed now.

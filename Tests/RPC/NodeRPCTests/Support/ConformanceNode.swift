@@ -1,7 +1,6 @@
 import Foundation
 import StarlingBlocks
 import StarlingEngines
-import StarlingEthNode
 import StarlingExecution
 import StarlingGenesis
 import StarlingJSONRPC
@@ -17,6 +16,8 @@ import StarlingSansIO
 import StarlingStorage
 import StarlingTestVectors
 import Testing
+
+@testable import StarlingEthNode
 
 /// A node with the test chain of ethereum/execution-apis, which its own EVM has executed from the first block on: from Frontier to Amsterdam,
 /// with proof of work at its beginning.

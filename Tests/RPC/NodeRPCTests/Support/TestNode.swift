@@ -2,10 +2,8 @@ import StarlingBlocks
 import StarlingDevP2P
 import StarlingEngines
 import StarlingEthCrypto
-import StarlingEthNode
 import StarlingExecution
 import StarlingGenesis
-import StarlingJSONRPC
 import StarlingKeyValue
 import StarlingNodeCore
 import StarlingNodeRPC
@@ -20,7 +18,9 @@ import StarlingTestChains
 import Synchronization
 import Testing
 
+@testable import StarlingEthNode
 @testable import StarlingGossip
+@testable import StarlingJSONRPC
 
 /// A node without a network: a real chain, executor and pool, sealed by hand.
 final class TestNode: NodeAccess {
