@@ -24,7 +24,6 @@ TEST_ONLY = {
     "EthNode.servedRange": "the range advertised to peers; production code reads it from the node's components",
     "PeerBook.candidateCount": "operators see candidates by source instead",
     "PeerBook.pendingSessionCount": "operators see only established peers",
-    "PeerGraph.meanDegree": "verifies graph generation",
     "ChainConfig.withoutTimeForks": "the fork schedule of older nodes",
 }
 

@@ -54,8 +54,6 @@ struct PeerGraph: Sendable {
             }
         }
     }
-
-    var meanDegree: Double { Double(peers.reduce(0) { $0 + $1.count }) / Double(max(1, count)) }
 }
 
 /// A set of a node's peers, by their positions.

@@ -27,9 +27,4 @@ package struct SentryPlan: Sendable {
     package func validators(behind node: Int) -> [Int] {
         (0..<validatorCount).filter { sentries(of: $0)?.contains(node) == true }
     }
-
-    /// The nodes that a node may be connected to.
-    package func possiblePeers(of node: Int) -> [Int] {
-        sentries(of: node) ?? validators(behind: node) + publicNodes.filter { $0 != node }
-    }
 }

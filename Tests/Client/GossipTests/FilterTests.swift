@@ -42,3 +42,10 @@ import Testing
             (0..<20).contains { other.choose(peers, topic: [UInt8($0)]) != choice.choose(peers, topic: [UInt8($0)]) })
     }
 }
+
+extension PushChoice {
+    /// The chosen peers.
+    func choose(_ peers: [Peer], topic: [UInt8]) -> [Peer] {
+        indices(peers.lazy.map(\.id), topic: topic).map { peers[$0] }
+    }
+}

@@ -119,3 +119,24 @@ func makeBlock(_ number: UInt64, _ transactions: [Transaction] = [], extra: UInt
     header.extraData = [extra]
     return Block(header: header, body: BlockBody(transactions: transactions))
 }
+
+/// The changes to the pool by a new head.
+struct PoolUpdate: Hashable, Sendable {
+    /// Removed because a block includes them; sorted.
+    var included: [Hash32] = []
+    /// Removed for other reasons; by sender, then nonce.
+    var dropped: [Hash32] = []
+    /// Ready now but not before, by sender, then nonce: to be announced.
+    var promoted: [Hash32] = []
+}
+
+extension TransactionPool {
+    /// Moves the pool to a new head, and enforces the limit on queued transactions.
+    mutating func newHead(
+        _ head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
+    ) -> PoolUpdate {
+        let changes = advance(to: head, included: included, accounts: accounts, now: now)
+        let dropped = (changes.removed + evictExcessQueued()).map(\.entry.hash)
+        return PoolUpdate(included: changes.included, dropped: dropped, promoted: changes.promoted)
+    }
+}

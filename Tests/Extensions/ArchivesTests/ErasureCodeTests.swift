@@ -57,7 +57,7 @@ struct ErasureCodeTests {
         let bytes = content(size)
         let paths = try shards(bytes, 3, of: 5)
         #expect(try restored(from: [paths[4], paths[1], paths[3]]).elementsEqual(bytes))
-        let header = try ShardHeader(path: paths[4])
+        let header = try ShardHeader(of: RawFile(paths[4]))
         #expect(header.index == 4 && header.fileSize == size && header.fileHash == SHA256.hash(bytes))
         #expect(try scratch.read("file.4").count == header.code.shardSize(forFileSize: size))
     }

@@ -19,7 +19,7 @@ struct PeerGraphTests {
                 #expect(back.target == node && back.back == place && back.isOutbound != edge.isOutbound)
             }
         }
-        #expect(graph.meanDegree == 24)
+        #expect(graph.peers.joined().count == 24 * graph.count)
     }
 
     @Test func fullNodesTakeNoMore() {

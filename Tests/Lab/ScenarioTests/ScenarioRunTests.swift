@@ -166,7 +166,8 @@ struct ScenarioRunTests {
             events, try ScenarioFileTests.parse(text), 2, .plain)
         #expect(records.count == Int(Trace.interval) && records.first?.number == 1)
         let brief = try ScenarioFileTests.parse("{ nodes: 5, seconds: 10, start_within: 2, blocks: { signers: 3 } }")
-        #expect(try Divergence.ofTwoRuns(brief, seed: 2, crypto: .plain) == nil)
+        var eventCount: UInt64 = 0
+        #expect(try Divergence.ofTwoRuns(brief, seed: 2, crypto: .plain, counting: &eventCount) == nil)
     }
 
     @Test func theFirstDifferenceIsFoundByHalving() {

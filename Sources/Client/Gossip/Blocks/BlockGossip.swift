@@ -96,9 +96,6 @@ package struct BlockGossip: Capability {
         self.mesh.join(Self.topic)
     }
 
-    /// When and how often a block arrived; nil if it is unknown or forgotten.
-    package func arrival(of hash: Hash32) -> BlockArrival? { log[hash] }
-
     /// The arrivals of the latest blocks, in the order in which this node learned of them.
     package var arrivals: [BlockArrival] { log.all }
 

@@ -15,11 +15,6 @@ struct PushChoice: Sendable {
         self.localID = localID.bytes
     }
 
-    /// The chosen peers.
-    func choose(_ peers: [Peer], topic: [UInt8]) -> [Peer] {
-        indices(peers.lazy.map(\.id), topic: topic).map { peers[$0] }
-    }
-
     /// The indices of the chosen ids.
     ///
     /// - Parameter extra: the number of further peers that may be chosen, as far as `coveringCount` needs them.

@@ -3,41 +3,25 @@ package import StarlingPrimitives
 package import StarlingSansIO
 
 /// The changes to the pool by a new head.
-package struct PoolUpdate: Hashable, Sendable {
+package struct PoolChanges: Sendable {
     /// Removed because a block includes them; sorted.
     package var included: [Hash32] = []
-    /// Removed for other reasons; by sender, then nonce.
-    package var dropped: [Hash32] = []
-    /// Ready now but not before, by sender, then nonce: to be announced.
-    package var promoted: [Hash32] = []
-}
-
-/// A `PoolUpdate` with the dropped transactions themselves.
-package struct PoolChanges: Sendable {
-    package var included: [Hash32] = []
+    /// Removed for other reasons.
     package var removed: [PoolRemoval] = []
+    /// Ready now but not before, by sender, then nonce: to be announced.
     package var promoted: [Hash32] = []
 }
 
 extension TransactionPool {
     /// Updates the pool to a new head of the chain. At a hard fork, all transactions are checked against the new rules.
     ///
-    /// After a reorganization, add the transactions of the abandoned blocks again; the pool doesn't have them.
+    /// After a reorganization, add the transactions of the abandoned blocks again; the pool doesn't have them. Until then, all
+    /// later ones of their senders are queued. Afterwards, call `evictExcessQueued` to enforce the limit on queued transactions.
     ///
     /// - Parameter included: the transactions of the new blocks.
     /// - Parameter accounts: the accounts in the state of the new head, at least those of the pool's senders that these
     ///   blocks touched.
     /// - Complexity: O(senders log senders) if the prices change.
-    package mutating func newHead(
-        _ head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
-    ) -> PoolUpdate {
-        let changes: PoolChanges = advance(to: head, included: included, accounts: accounts, now: now)
-        let dropped: [Hash32] = (changes.removed + evictExcessQueued()).map(\.entry.hash)
-        return PoolUpdate(included: changes.included, dropped: dropped, promoted: changes.promoted)
-    }
-
-    /// Like `newHead`, but doesn't enforce the limit on queued transactions; call `evictExcessQueued` for that. Until
-    /// the transactions of abandoned blocks are added again, all later ones of their senders are queued.
     package mutating func advance(
         to head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
     ) -> PoolChanges {

@@ -93,11 +93,7 @@ package struct TransactionGossip: Sendable {
     }
 
     /// Adds a peer whose Status has been accepted, and begins to announce the whole pool to it.
-    package mutating func peerJoined(_ peer: Peer, pool: TransactionPool, now: Instant) {
-        peerJoined(peer, head: nil, pool: pool, now: now)
-    }
-
-    package mutating func peerJoined(_ peer: Peer, head: ChainPosition?, pool: TransactionPool, now: Instant) {
+    package mutating func peerJoined(_ peer: Peer, head: ChainPosition? = nil, pool: TransactionPool, now: Instant) {
         guard peers.index(of: peer) == nil else { return }
         let index: Int = peers.insert(peer, rank: egress.choice.rank(of: peer.id), limits: limits, now: now)
         egress.schedule.peersChanged(peers)

@@ -35,9 +35,6 @@ package struct ShardHeader: Hashable, Sendable {
 }
 
 extension ShardHeader {
-    /// Reads the header of a shard file, and checks the file's size.
-    package init(path: String) throws(ArchiveError) { try self.init(of: RawFile(path)) }
-
     init(of file: RawFile) throws(ArchiveError) {
         let size: Int = try file.rewind()
         let bytes: [UInt8] = try file.read(Self.byteCount)

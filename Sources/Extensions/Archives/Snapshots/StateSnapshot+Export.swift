@@ -15,13 +15,8 @@ extension StateSnapshot {
     ///   - block: nil for the newest finalized block that has been executed, or for the newest state on a chain without finality.
     ///   - path: a file that doesn't exist; `-` for standard output.
     package static func export(
-        from chain: ChainStore, block: UInt64? = nil, to path: String, progress: Progress = { _, _, _ in true }
-    ) throws(SnapshotError) -> StateSnapshot {
-        try export(from: chain, block: block, to: path, rangeBytes: SnapshotFormat.rangeBytes, progress: progress)
-    }
-
-    package static func export(
-        from chain: ChainStore, block: UInt64?, to path: String, rangeBytes: Int, progress: Progress
+        from chain: ChainStore, block: UInt64? = nil, to path: String, rangeBytes: Int = SnapshotFormat.rangeBytes,
+        progress: Progress
     ) throws(SnapshotError) -> StateSnapshot {
         let frozen: ChainStore = ChainStore(
             FrozenStore(try storing { () throws(StorageError) in try chain.store.snapshot() }))

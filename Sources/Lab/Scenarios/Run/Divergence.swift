@@ -5,15 +5,8 @@ package import StarlingSimulator
 package enum Divergence {
     /// Runs a scenario twice with one seed, and returns the first event that differs; nil if the runs are identical.
     ///
+    /// - Parameter eventCount: receives the number of events in the first run.
     /// - Complexity: two runs, and two more if they differ.
-    package static func ofTwoRuns(
-        _ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto
-    ) throws(ScenarioError) -> (left: Trace.Record?, right: Trace.Record?)? {
-        var events: UInt64 = 0
-        return try ofTwoRuns(scenario, seed: seed, crypto: crypto, counting: &events)
-    }
-
-    /// Also reports the number of events in the first run.
     package static func ofTwoRuns(
         _ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto, counting eventCount: inout UInt64
     ) throws(ScenarioError) -> (left: Trace.Record?, right: Trace.Record?)? {

@@ -76,10 +76,6 @@ package struct ObjectReader {
         try optional(name) { (value) throws(ArgumentError) in try value.quantity() }
     }
 
-    package func big(_ name: String) throws(ArgumentError) -> UInt256 {
-        try member(name) { (value) throws(ArgumentError) in try value.bigQuantity() }
-    }
-
     package func optionalBig(_ name: String) throws(ArgumentError) -> UInt256? {
         try optional(name) { (value) throws(ArgumentError) in try value.bigQuantity() }
     }

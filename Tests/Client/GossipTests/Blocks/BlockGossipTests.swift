@@ -308,7 +308,7 @@ struct BlockGossipTests {
         rounds.receive(compact(block), from: peers[1])
         rounds.wait(.milliseconds(50))
         rounds.call { $0.accepted(block.hash, &$1) }
-        let arrival = try #require(rounds.host.capability.arrival(of: block.hash))
+        let arrival = try #require(rounds.host.capability.log[block.hash])
         #expect(arrival.number == 6 && arrival.copies == 2 && arrival.announcements == 1)
         #expect(arrival.source == peers[0].id)
         #expect(arrival.announced == .start)
