@@ -1,5 +1,5 @@
 import Foundation
-import StarlingEthRuntime
+package import StarlingEthRuntime
 import StarlingFiles
 
 /// The reason why a cluster can't be started, or why a command failed. The description is a sentence that says what
@@ -15,7 +15,7 @@ package enum ClusterError: Error, CustomStringConvertible {
     /// The requested ports overlap or are out of range.
     case ports(String)
     /// A port can't be opened.
-    case portRefused(FreePortRefusal, UInt16, node: String, side: String, option: String)
+    case portRefused(FreePorts.Refusal, UInt16, node: String, side: String, option: String)
     /// No free range of this many ports was found.
     case noPorts(Int)
     /// The topology is impossible with this number of nodes.
@@ -41,23 +41,6 @@ package enum ClusterError: Error, CustomStringConvertible {
     /// A command to a running cluster failed.
     case control(String)
 
-    /// The reason why a port can't be opened: nil if it is in use, otherwise the system's error message.
-    package struct FreePortRefusal: Sendable {
-        let reason: String?
-    }
-
-    static func portRefused(
-        _ refusal: FreePorts.Refusal, _ port: UInt16, node: String, _ side: PortPlan.Side
-    ) -> ClusterError {
-        let reason: String? =
-            switch refusal {
-            case .inUse: nil
-            case .other(let number): String(cString: strerror(number))
-            }
-        return .portRefused(
-            FreePortRefusal(reason: reason), port, node: node, side: side.rawValue, option: side.option)
-    }
-
     package var description: String {
         switch self {
         case .folder(let text), .ports(let text), .topology(let text), .options(let text), .control(let text): text
@@ -68,8 +51,9 @@ package enum ClusterError: Error, CustomStringConvertible {
             "\(folder) holds a cluster created with \(option) \(has), which can't be changed to \(option) \(wanted): "
                 + "omit \(option), or use another --datadir"
         case .portRefused(let refusal, let port, let node, let side, let option):
-            if let reason = refusal.reason {
-                "port \(port) of \(node) (\(side)) can't be opened: \(reason); choose another one with \(option)"
+            if case .other(let number) = refusal {
+                "port \(port) of \(node) (\(side)) can't be opened: \(String(cString: strerror(number))); "
+                    + "choose another one with \(option)"
             } else {
                 "port \(port) of \(node) (\(side)) is in use: stop the process that listens on it "
                     + "(ss -tulnp 'sport = :\(port)'), or choose another one with \(option)"

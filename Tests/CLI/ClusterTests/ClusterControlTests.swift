@@ -2,6 +2,7 @@ import Foundation
 import StarlingJSONRPC
 import StarlingNodeRPC
 import StarlingTestIO
+import StarlingVirtualNetwork
 import Synchronization
 import Testing
 
@@ -86,7 +87,7 @@ struct ClusterControlTests {
     }
 
     @Test func nodesAreStoppedStartedPausedAndKilledWhileTheOthersGoOn() async throws {
-        let cluster = try await Running(4) { $0.topology = .ring }
+        let cluster = try await Running(4) { $0.shape = .ring }
         try await cluster.until { $0.allSatisfy { $0.peers == 2 } }
         #expect(try await cluster.peers(of: 0) == ["node2", "node4"])
         #expect(try await cluster.peers(of: 2) == ["node2", "node4"])
@@ -139,7 +140,7 @@ struct ClusterControlTests {
 
     @Test func peersAreWaitedFor() async throws {
         var options = LocalClusterTests.options(5, until: nil)
-        (options.untilPeered, options.topology) = (3, .random(3))
+        (options.untilPeered, options.shape) = (3, .random(3))
         var cluster = try LocalCluster(options)
         try await cluster.run { false }
     }

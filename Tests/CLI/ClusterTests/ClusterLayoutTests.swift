@@ -4,6 +4,7 @@ import StarlingLab
 import StarlingNodeRecord
 import StarlingPrimitives
 import StarlingTestIO
+import StarlingVirtualNetwork
 import Testing
 
 @testable import StarlingCluster
@@ -33,7 +34,7 @@ struct ClusterLayoutTests {
         try Self.inFolder { folder in
             let made = try state(
                 Self.options(folder) {
-                    ($0.nodes, $0.blockTime, $0.signers, $0.topology, $0.seed) = (6, 5, 3, .random(3), 9)
+                    ($0.nodes, $0.blockTime, $0.signers, $0.shape, $0.seed) = (6, 5, 3, .random(3), 9)
                 })
             let again = try state(Self.options(folder))
             #expect(again == made)
@@ -76,7 +77,7 @@ struct ClusterLayoutTests {
         let refused: [(option: String, has: String, wanted: String, change: (inout ClusterOptions) -> Void)] = [
             ("--nodes", "2", "3", { $0.nodes = 3 }), ("--block-time", "1", "5", { $0.blockTime = 5 }),
             ("--validators", "2", "1", { $0.signers = 1 }),
-            ("--topology", "discovery", "ring", { $0.topology = .ring }),
+            ("--topology", "discovery", "ring", { $0.shape = .ring }),
             ("--seed", "1", "2", { $0.seed = 2 }), ("--ipv6", "false", "true", { $0.isIPv6 = true }),
         ]
         try Self.inFolder { folder in
@@ -161,7 +162,7 @@ struct ClusterLayoutTests {
 
     @Test func aTopologyLeavesNothingToDiscovery() throws {
         try Self.inFolder { folder in
-            let options = Self.options(folder) { ($0.nodes, $0.topology, $0.maxPeers) = (5, .ring, 2) }
+            let options = Self.options(folder) { ($0.nodes, $0.shape, $0.maxPeers) = (5, .ring, 2) }
             let layout = try options.layout()
             let arguments = layout.arguments(of: layout.nodes[2], options)
             #expect(arguments.contains("--nodiscover") && !arguments.contains("--bootnodes"))
@@ -208,11 +209,11 @@ struct ClusterLayoutTests {
 
     @Test func whatCannotComeTrueIsRefused() throws {
         let refused: [(String, (inout ClusterOptions) -> Void)] = [
-            ("discovery is disabled", { ($0.topology, $0.bootnodes) = (.ring, ["enode://a"]) }),
+            ("discovery is disabled", { ($0.shape, $0.bootnodes) = (.ring, ["enode://a"]) }),
             ("at most 3 peers", { $0.untilPeered = 4 }),
-            ("at most 2 peers", { ($0.topology, $0.untilPeered) = (.ring, 3) }),
-            ("--maxpeers 3 or more", { ($0.topology, $0.maxPeers) = (.full, 2) }),
-            ("before the '--'", { ($0.topology, $0.nodeOptions) = (.full, ["--maxpeers=2"]) }),
+            ("at most 2 peers", { ($0.shape, $0.untilPeered) = (.ring, 3) }),
+            ("--maxpeers 3 or more", { ($0.shape, $0.maxPeers) = (.full, 2) }),
+            ("before the '--'", { ($0.shape, $0.nodeOptions) = (.full, ["--maxpeers=2"]) }),
             ("shorter --datadir", { $0.sidecars = ["chat/1/4"] }),
         ]
         for (words, change) in refused {

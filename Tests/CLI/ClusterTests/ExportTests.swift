@@ -76,10 +76,10 @@ struct ExportTests {
         #expect(try text(.systemd).contains("StateDirectory=net-node1 net-node1-signing\nStateDirectoryMode=0700\n"))
     }
 
-    @Test(arguments: [Topology.discovery, .ring])
-    func aNodeTakesItsCommandLine(_ topology: Topology) throws {
+    @Test(arguments: [NetworkShape.discovery, .ring])
+    func aNodeTakesItsCommandLine(_ topology: NetworkShape) throws {
         let network = try Self.network(.compose) { options, _ in
-            (options.topology, options.nodeOptions) = (topology, ["--verbosity", "1"])
+            (options.shape, options.nodeOptions) = (topology, ["--verbosity", "1"])
         }
         let words = network.arguments(
             of: network.nodes[0], place: { NodePlace(host: $0.name, genesis: "g", key: "k", signerKey: "s") },

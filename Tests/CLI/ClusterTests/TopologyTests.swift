@@ -54,10 +54,10 @@ struct TopologyTests {
     }
 
     @Test func noNodeIsTheBootnodeOfAll() {
-        let known = (1..<1_000).map { Topology.bootnodes(of: $0, among: 1_000) }
+        let known = (1..<1_000).map { NetworkShape.bootnodes(of: $0, among: 1_000) }
         // Each knows an earlier one, so all are one network.
         #expect(known.enumerated().allSatisfy { !$1.isEmpty && $1.upperBound <= $0 + 1 })
         #expect(Dictionary(grouping: known.joined(), by: \.self).values.allSatisfy { $0.count <= 20 })
-        #expect(Topology.bootnodes(of: 0, among: 1).isEmpty)
+        #expect(NetworkShape.bootnodes(of: 0, among: 1).isEmpty)
     }
 }

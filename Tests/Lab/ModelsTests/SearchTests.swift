@@ -15,7 +15,7 @@ struct SearchTests {
         return scenario
     }
 
-    @Test(arguments: SearchMethod.allCases)
+    @Test(arguments: SearchMethod.allCases.filter { $0 != .superpeers })
     func whatIsThereIsFound(_ method: SearchMethod) {
         let result = SearchResult.run(method, Self.scenario())
         #expect(result.success == 1)
@@ -24,7 +24,7 @@ struct SearchTests {
         #expect(result.bytes.values.allSatisfy { $0 == 0 || $0 >= Double(WireSizes.findNode) })
     }
 
-    @Test(arguments: SearchMethod.allCases)
+    @Test(arguments: SearchMethod.allCases.filter { $0 != .superpeers })
     func mostIsFoundWhereOneOfFiveIsDead(_ method: SearchMethod) {
         let result = SearchResult.run(method, Self.scenario(dead: 0.2))
         #expect(result.success > 0.95)
@@ -37,13 +37,13 @@ struct SearchTests {
         (scenario.nodes, scenario.searches) = (10_000, 20)
         let flooding = try #require(SearchResult.run(.flooding, scenario).messages.quantile(0.5))
         scenario.searches = 1_000
-        let intact = SearchResult.runWithSuperpeers(scenario)
+        let intact = SearchResult.run(.superpeers, scenario)
         #expect(try intact.success == 1 && 10 * #require(intact.messages.quantile(0.99)) <= flooding)
         scenario.deadShare = 0.2
-        #expect(SearchResult.runWithSuperpeers(scenario).success >= 0.99)
+        #expect(SearchResult.run(.superpeers, scenario).success >= 0.99)
         // With 90% dead, two leaves in three have no superpeer left.
         scenario.deadShare = 0.9
-        #expect(SearchResult.runWithSuperpeers(scenario).success < 0.4)
+        #expect(SearchResult.run(.superpeers, scenario).success < 0.4)
     }
 
     @Test func hopsGrowWithTheLogarithm() throws {

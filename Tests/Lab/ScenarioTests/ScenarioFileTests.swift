@@ -67,7 +67,7 @@ struct ScenarioFileTests {
                         reorg_blocks: 7, block_duplicates: 8, transaction_duplicates: 9, bytes_per_second: 10,
                         peak_bytes_per_second: 11 } }
             """)
-        #expect(scenario.maxPeers == 9 && scenario.poolSlots == 256)
+        #expect(scenario.maxPeers == 9 && scenario.poolSlotsByNode == [256])
         #expect(scenario.links.jitter == .milliseconds(7) && scenario.links.loss == 0.25)
         #expect(scenario.links.uploadBytesPerSecond == 5000 && scenario.links.downloadBytesPerSecond == 7000)
         #expect(scenario.links.queueBytes == 9000 && scenario.links.natShare == 0.75)

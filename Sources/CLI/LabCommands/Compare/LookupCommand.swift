@@ -32,7 +32,7 @@ struct LookupCommand: ParsableCommand {
     var nodes = "1000,10000"
 
     @Option(help: ArgumentHelp("Comma-separated methods.", valueName: "name,…"))
-    var methods = LookupMethod.allCases.map(\.rawValue).joined(separator: ",")
+    var methods = SearchMethod.allCases.map(\.rawValue).joined(separator: ",")
 
     @Option(help: ArgumentHelp("Random seed.", valueName: "number"))
     var seed: UInt64 = 1
@@ -59,7 +59,7 @@ struct LookupCommand: ParsableCommand {
         }
     }
 
-    private var chosen: [LookupMethod] { get throws { try CompareOutput.cases(methods, "methods") } }
+    private var chosen: [SearchMethod] { get throws { try CompareOutput.cases(methods, "methods") } }
 
     func validate() throws {
         _ = try chosen
@@ -80,7 +80,7 @@ struct LookupCommand: ParsableCommand {
                     scenario.searches = searches
                     scenario.deadShare = Double(percentage) / 100
                     scenario.itemShare = itemShare
-                    rows.append(LookupRow(method.run(scenario), of: method))
+                    rows.append(LookupRow(SearchResult.run(method, scenario)))
                 }
             }
         }
@@ -88,23 +88,6 @@ struct LookupCommand: ParsableCommand {
         for row in rows { table.append(row.cells) }
         if output.json { printJSON(try CompareOutput.json(rows)) } else { print(table.text) }
         try CompareOutput.write(rows, to: output.jsonFile)
-    }
-}
-
-/// A value of `--methods`: a `SearchMethod`, or the superpeer overlay.
-struct LookupMethod: RawRepresentable, CaseIterable {
-    private static let names: [String] = SearchMethod.allCases.map(\.rawValue) + ["superpeers"]
-    static var allCases: [LookupMethod] { names.compactMap(LookupMethod.init) }
-
-    let rawValue: String
-
-    init?(rawValue: String) {
-        guard Self.names.contains(rawValue) else { return nil }
-        self.rawValue = rawValue
-    }
-
-    func run(_ scenario: SearchScenario) -> SearchResult {
-        SearchMethod(rawValue: rawValue).map { SearchResult.run($0, scenario) } ?? .runWithSuperpeers(scenario)
     }
 }
 
@@ -135,8 +118,8 @@ struct LookupRow: Codable {
     let bytes: Quantiles
     let seconds: Quantiles
 
-    init(_ result: SearchResult, of method: LookupMethod) {
-        self.method = method.rawValue
+    init(_ result: SearchResult) {
+        method = result.method.rawValue
         nodes = result.nodes
         dead = result.deadShare
         success = result.success

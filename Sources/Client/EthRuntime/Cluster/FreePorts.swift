@@ -5,7 +5,7 @@ package import StarlingPrimitives
 /// Finds ports that are free for both TCP and UDP.
 package enum FreePorts {
     /// The reason why a port can't be opened.
-    package enum Refusal: Equatable {
+    package enum Refusal: Equatable, Sendable {
         case inUse
         case other(errno: Int32)
     }

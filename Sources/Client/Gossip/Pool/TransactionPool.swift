@@ -188,7 +188,7 @@ extension TransactionPool {
 
     func queue(of sender: Address) -> SenderQueue? { queues[sender] }
 
-    /// The sender's account in the state of the head: from `newHead` if the pool has the sender, otherwise from the
+    /// The sender's account in the state of the head: from `advance` if the pool has the sender, otherwise from the
     /// candidate.
     func account(of candidate: PoolCandidate) -> PoolAccount { queues[candidate.sender]?.account ?? candidate.account }
 

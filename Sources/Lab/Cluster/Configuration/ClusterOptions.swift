@@ -15,11 +15,6 @@ package struct ClusterOptions: Sendable {
     package var nodes: Int?
     /// The time between blocks in seconds. The default is 2.
     package var blockTime: UInt64?
-    /// The gas limit of blocks. The default is 30 million.
-    package var gasLimit: UInt64? {
-        get { recipe.gasLimit }
-        set { recipe.gasLimit = newValue }
-    }
     /// The user's choices for the genesis of a new cluster.
     package var recipe: GenesisRecipe = .init()
     /// The address on which the nodes listen for peers; nil for loopback.
@@ -48,11 +43,6 @@ package struct ClusterOptions: Sendable {
     /// The names of the applications that a new cluster's chain has.
     package var applications: [String] = []
     /// Which nodes are connected. The default is `discovery`.
-    package var topology: Topology? {
-        get { Topology(shape) }
-        set { shape = newValue?.shape }
-    }
-    /// The topology as a `NetworkShape`, which has more cases than the public `Topology`.
     package var shape: NetworkShape?
     /// The seed of a random topology. The default is 1.
     package var seed: UInt64?

@@ -55,7 +55,7 @@ struct ClusterRecord: Codable, Equatable {
         self.signers = signers
         weights = options.weights
         let template = options.recipe.template
-        gasLimit = options.gasLimit ?? template?.header(stateRoot: .zero).gasLimit
+        gasLimit = options.recipe.gasLimit ?? template?.header(stateRoot: .zero).gasLimit
         accounts = try Self.mnemonicAccounts(of: options.recipe)
         genesisOptions = try Self.fingerprints(of: options.recipe)
         consensus = options.consensus
@@ -162,7 +162,7 @@ struct ClusterRecord: Codable, Equatable {
         var asked: [(option: String, has: String, wanted: String?)] = [
             ("--nodes", "\(nodes)", options.nodes.map { "\($0)" }),
             ("--block-time", "\(blockTime)", options.blockTime.map { "\($0)" }),
-            ("--gas-limit", "\(gasLimit ?? 30_000_000)", options.gasLimit.map { "\($0)" }),
+            ("--gas-limit", "\(gasLimit ?? 30_000_000)", options.recipe.gasLimit.map { "\($0)" }),
             ("--validators", "\(signerCount)", options.signers.map { "\($0)" }),
             ("--weights", weights.map(Self.text) ?? "none", options.weights.map(Self.text)),
             ("--consensus", consensusName, options.consensus),

@@ -69,6 +69,6 @@ extension ClusterLayout {
         guard record.members == nil || first > 0 else {
             return Array(nodes.indices.filter { $0 != index && !nodes[$0].isRemoved }.prefix(8))
         }
-        return Topology.bootnodes(of: index - first, among: nodes.count - first).map { first + $0 }
+        return NetworkShape.bootnodes(of: index - first, among: nodes.count - first).map { first + $0 }
     }
 }

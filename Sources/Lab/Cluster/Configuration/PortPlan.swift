@@ -65,7 +65,9 @@ struct PortPlan: Codable, Equatable {
         }
         for side in Side.allCases {
             for (node, port) in (asked[side] ?? []).enumerated() {
-                if let refusal = probe(port) { throw .portRefused(refusal, port, node: "node\(node + 1)", side) }
+                if let refusal = probe(port) {
+                    throw .portRefused(refusal, port, node: "node\(node + 1)", side: side.rawValue, option: side.option)
+                }
             }
         }
         var taken = Set(asked.values.joined())

@@ -42,7 +42,7 @@ extension ClusterOptions {
         let hasForks = scenario.fork != nil || scenario.hardFork != nil
         let conflicts = [
             ("--topology", shape != nil && (scenario.topology != .discovery || !scenario.members.isEmpty)),
-            ("--gas-limit", gasLimit != nil && scenario.given.contains("blocks.gas_limit")),
+            ("--gas-limit", recipe.gasLimit != nil && scenario.given.contains("blocks.gas_limit")),
             ("--fork", fork != nil && scenario.fork != nil), ("--genesis", recipe.template != nil && hasForks),
             ("--schedule-fork", !recipe.forkDelays.isEmpty && hasForks),
         ]
@@ -60,7 +60,7 @@ extension ClusterOptions {
 
     private mutating func adoptChain(of scenario: Scenario) throws(ClusterError) {
         if scenario.topology != .discovery { (shape, maxPeers) = (scenario.topology, nil) }
-        if scenario.given.contains("blocks.gas_limit") || scenario.isGasFree { gasLimit = scenario.gasLimit }
+        if scenario.given.contains("blocks.gas_limit") || scenario.isGasFree { recipe.gasLimit = scenario.gasLimit }
         fork = scenario.fork ?? fork
         hardFork = scenario.hardFork.map { ($0.fork, UInt64(Date().timeIntervalSince1970 + Self.startSeconds + $0.at)) }
         if scenario.hasBlobs { nodeOptions.append("--miner.blobs") }

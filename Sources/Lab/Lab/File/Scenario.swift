@@ -22,13 +22,7 @@ package struct Scenario: Sendable {
     package var startWithin: Double
     /// The maximum number of peers of a node.
     package var maxPeers: Int
-    /// The maximum number of transactions in a pool; nil for a node's default. An attack on a small pool is cheap to
-    /// simulate.
-    package var poolSlots: Int? {
-        get { poolSlotsByNode.first }
-        set { poolSlotsByNode = newValue.map { [$0] } ?? [] }
-    }
-    /// Pool sizes, assigned to the nodes round-robin; empty for the default.
+    /// Pool sizes, assigned to the nodes round-robin; empty for the default. An attack on a small pool is cheap to simulate.
     package var poolSlotsByNode: [Int] = []
     /// Which nodes are connected.
     package var topology: NetworkShape = .discovery

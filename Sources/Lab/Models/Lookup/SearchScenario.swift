@@ -33,6 +33,8 @@ package enum SearchMethod: String, CaseIterable, Sendable {
     case flooding
     /// A random graph, in which 16 walkers carry the query from peer to peer.
     case randomWalks = "random-walks"
+    /// Flooding among superpeers, which index the items of the other nodes.
+    case superpeers
 }
 
 /// The results of one method.
@@ -63,19 +65,11 @@ package struct SearchResult: Sendable {
             case .kademlia: run(KademliaOverlay(population, random: &random), population, &random)
             case .chord: run(ChordOverlay(population), population, &random)
             case .pastry: run(PastryOverlay(population, random: &random), population, &random)
+            case .superpeers: run(SuperpeerOverlay(population, random: &random), population, &random)
             case .flooding, .randomWalks:
                 run(UnstructuredOverlay(method, population, random: &random), population, &random)
             }
         return SearchResult(method, scenario, outcomes)
-    }
-
-    /// Runs the searches with flooding among superpeers. This isn't a case of `SearchMethod`, because a new case would
-    /// break users' `switch` statements.
-    package static func runWithSuperpeers(_ scenario: SearchScenario) -> SearchResult {
-        var random: NodeRandom = NodeRandom(seed: scenario.seed, stream: randomStream)
-        let population: Population = Population(scenario, random: &random)
-        return SearchResult(
-            .flooding, scenario, run(SuperpeerOverlay(population, random: &random), population, &random))
     }
 
     private static let randomStream: UInt64 = 0x6c6f_6f6b

@@ -247,7 +247,7 @@ struct ScenarioNetwork {
     }
 
     /// The number of transactions that a squatter sends from each account.
-    var squatted: Int { (scenario.poolSlots.map(Self.pool) ?? PoolLimits()).maxPerSender }
+    var squatted: Int { (scenario.poolSlotsByNode.first.map(Self.pool) ?? PoolLimits()).maxPerSender }
 }
 
 extension NodeContact {
