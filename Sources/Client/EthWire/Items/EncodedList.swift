@@ -4,7 +4,7 @@ package import StarlingRLP
 /// A list whose items are still encoded: they are counted and known to be complete RLP items, but not decoded.
 ///
 /// It is a slice of the received message, and keeps all of it in memory.
-package struct EncodedList<Element: WireItem>: Sendable {
+package struct EncodedList<Element: WireItem>: Hashable, Sendable {
     /// The concatenated items, without the list header.
     package let payload: ArraySlice<UInt8>
     /// The number of items.
@@ -68,11 +68,6 @@ extension EncodedList: RLPEncodable {
     package func encode(to writer: inout RLPWriter) {
         writer.write(listOf: payload)
     }
-}
-
-extension EncodedList: Hashable {
-    package static func == (left: Self, right: Self) -> Bool { left.payload == right.payload }
-    package func hash(into hasher: inout Hasher) { hasher.combine(payload) }
 }
 
 extension RLPReader {

@@ -20,17 +20,11 @@ package struct PoolAddition: Sendable {
 extension TransactionPool {
     /// Adds a transaction, or throws why the pool refuses it.
     ///
-    /// - Complexity: O(log n), and O(sender's transactions) if its nonce isn't the sender's next one.
-    package mutating func add(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
-        try add(candidate, wasInBlock: false, now: now)
-    }
-
-    /// Adds a transaction, like `add(_:now:)`.
-    ///
     /// - Parameter wasInBlock: whether it returns from an abandoned block. The sender's count and size limits then
     ///   don't apply, because it may have reached them since with later transactions that depend on this one.
+    /// - Complexity: O(log n), and O(sender's transactions) if its nonce isn't the sender's next one.
     package mutating func add(
-        _ candidate: PoolCandidate, wasInBlock: Bool, now: Instant
+        _ candidate: PoolCandidate, wasInBlock: Bool = false, now: Instant
     ) throws(PoolError) -> PoolAddition {
         guard !contains(candidate.transaction.hash) else { throw .alreadyKnown }
         try check(candidate.transaction)

@@ -6,13 +6,10 @@ package import StarlingSansIO
 
 /// Floods other nodes with discovery packets: random bytes, and well-formed packets signed by new keys.
 package struct DiscoverySpam: Behaviour {
-    /// The interval between datagrams.
-    package let period: Duration?
+    /// It sends 50 datagrams per second.
+    package var period: Duration? { .milliseconds(20) }
 
-    /// - Parameter perSecond: the number of datagrams per second.
-    package init(perSecond: Int = 50) {
-        period = .nanoseconds(1_000_000_000 / Int64(max(1, perSecond)))
-    }
+    package init() {}
 
     package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom

@@ -9,11 +9,10 @@ import StarlingTopics
 /// each manifest with forged pieces, before the true ones can arrive.
 package struct InvalidBlocks: Behaviour {
     /// The number of false blocks for each true one.
-    private let copies: Int
+    private static let copies: Int = 4
     private var random: NodeRandom
 
-    package init(copies: Int = 4, random: NodeRandom) {
-        self.copies = copies
+    package init(random: NodeRandom) {
         self.random = random
     }
 
@@ -26,7 +25,7 @@ package struct InvalidBlocks: Behaviour {
         }
         let root = node.chain.status.head.stateRoot.bytes
         guard let rlp = message.rlp, rlp.count > 400, let at = Self.place(of: root, in: rlp) else { return [message] }
-        return (0..<copies).map { _ in
+        return (0..<Self.copies).map { _ in
             var changed = rlp
             changed.replaceSubrange(at..<at + root.count, with: random.bytes(root.count))
             return OutboundMessage(capability: message.capability, id: message.id, compressing: changed)
