@@ -98,7 +98,7 @@ struct AdmissionTests {
         let peer = Peer(
             connection: ConnectionID(rawValue: 1), id: try key(2).publicKey.nodeID, publicKey: try key(2).publicKey,
             isInbound: true, clientID: "test", endpoint: Endpoint(ip: .loopback, port: 1))
-        let entry = Admission.Entry(transaction: transfer(0, try key(3)), origin: .peer(peer))
+        let entry = Admission.Entry(transaction: PooledTransaction(transfer(0, try key(3))), origin: .peer(peer))
         for _ in 0..<300 { #expect(admission.enqueue(entry) == true) }
         #expect(admission.peerLeft(peer).isEmpty)
         var sizes: [Int] = []
@@ -127,7 +127,7 @@ struct AdmissionTests {
     @Test("the node's own come first, up to half of a batch")
     func ownFirst() throws {
         var admission = Admission()
-        let transaction = transfer(0, try key(3))
+        let transaction = PooledTransaction(transfer(0, try key(3)))
         let peer = Peer(
             connection: ConnectionID(rawValue: 1), id: try key(2).publicKey.nodeID, publicKey: try key(2).publicKey,
             isInbound: true, clientID: "test", endpoint: Endpoint(ip: .loopback, port: 1))

@@ -140,3 +140,7 @@ extension TransactionPool {
         return PoolUpdate(included: changes.included, dropped: dropped, promoted: changes.promoted)
     }
 }
+
+extension PoolAddition {
+    var evicted: [Hash32] { evictions.map(\.entry.hash) }
+}

@@ -53,16 +53,6 @@ struct Admission: Sendable {
         /// As `TransactionGossip.cellParts`.
         var cellParts: [CellMask]?
 
-        init(transaction: PooledTransaction, sender: Address? = nil, origin: Origin) {
-            self.transaction = transaction
-            self.sender = sender
-            self.origin = origin
-        }
-
-        init(transaction: Transaction, origin: Origin) {
-            self.init(transaction: PooledTransaction(transaction), origin: origin)
-        }
-
         /// The cost of validation, relative to an ordinary transaction. Verifying a blob takes a few milliseconds.
         var weight: Int { 1 + 32 * (transaction.sidecar?.blobs.count ?? 0) }
     }

@@ -28,8 +28,6 @@ package struct PoolCandidate: Sendable {
     package let sender: Address
     /// The sender's account in the state of the head block.
     package let account: PoolAccount
-    /// The accounts whose code the transaction sets (EIP-7702).
-    package var authorities: [Address] { authorizations.map(\.authority) }
     let authorizations: [PoolAuthorization]
 
     package init(

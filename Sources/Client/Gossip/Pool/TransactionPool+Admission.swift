@@ -13,7 +13,6 @@ package struct PoolAddition: Sendable {
     /// The transaction with the same nonce that it replaced.
     package let replaced: Hash32?
     /// The transactions that were evicted to free capacity for it.
-    package var evicted: [Hash32] { evictions.map(\.entry.hash) }
     package let evictions: [PoolRemoval]
 }
 

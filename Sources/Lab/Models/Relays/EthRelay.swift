@@ -50,7 +50,6 @@ struct EthRelay: Relay {
         /// Announcers that haven't been asked.
         var announcers = PeerMask()
         var asked: Int?
-        var due: Instant?
     }
 
     private let peers: PeerMask

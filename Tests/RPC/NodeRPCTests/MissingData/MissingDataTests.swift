@@ -268,7 +268,8 @@ struct MissingDataTests {
         for transaction in [mined, chain.unknown[0].transactions[0]] {
             try await chain.check("the admission of \(transaction.hash)") {
                 let head = try #require(try node.chain.head())
-                let entry = Admission.Entry(transaction: transaction, origin: .journal(ticket: 0, index: 0))
+                let entry = Admission.Entry(
+                    transaction: PooledTransaction(transaction), origin: .journal(ticket: 0, index: 0))
                 let job = AdmissionJob(
                     store: node.chain, config: node.genesis.config, head: head, rules: node.look(\.pool.head),
                     accounts: WorldState.accounts, executor: EVMExecutor(), verifier: nil, entries: [(entry, nil)])
