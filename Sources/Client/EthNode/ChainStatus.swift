@@ -3,7 +3,6 @@ public import StarlingDevP2P
 import StarlingEngines
 package import StarlingGossip
 public import StarlingNodeCore
-import StarlingPrimitives
 import StarlingSansIO
 public import StarlingStorage
 public import StarlingSync

@@ -3,8 +3,6 @@ import StarlingDevP2P
 import StarlingEngines
 import StarlingExecution
 import StarlingGossip
-import StarlingPrimitives
-import StarlingSansIO
 import StarlingStorage
 import StarlingSync
 

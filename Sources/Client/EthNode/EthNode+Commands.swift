@@ -2,7 +2,6 @@ import StarlingDevP2P
 import StarlingEngines
 import StarlingGossip
 import StarlingNodeCore
-import StarlingPrimitives
 import StarlingSync
 
 // Dispatches the commands of the application and the kernel.

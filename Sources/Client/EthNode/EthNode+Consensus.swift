@@ -1,10 +1,7 @@
 import StarlingBlocks
-import StarlingDevP2P
 import StarlingEngines
 import StarlingExecution
-import StarlingGossip
 import StarlingPrimitives
-import StarlingSansIO
 import StarlingStorage
 import StarlingSync
 

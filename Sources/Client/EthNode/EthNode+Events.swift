@@ -6,10 +6,8 @@ import StarlingGossip
 import StarlingNodeCore
 import StarlingNodeRecord
 import StarlingPrimitives
-import StarlingSansIO
 import StarlingStorage
 import StarlingSync
-import StarlingTopics
 
 // Dispatches the capabilities' events to the components that handle them.
 extension EthNode {

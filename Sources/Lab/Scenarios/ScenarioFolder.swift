@@ -1,6 +1,5 @@
 import Foundation
 import StarlingAssets
-import StarlingFiles
 package import StarlingLab
 
 /// Finds scenarios by name, in the scenario directory or among those embedded in the binary.

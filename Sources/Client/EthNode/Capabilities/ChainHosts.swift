@@ -3,7 +3,6 @@ import StarlingDevP2P
 import StarlingEngines
 import StarlingGossip
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingStorage
 import StarlingSync
 import StarlingTopics

@@ -1,7 +1,5 @@
-import StarlingBlocks
 import StarlingEngines
 import StarlingGossip
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingDevP2P
 import StarlingEngines
 import StarlingExecution
 import StarlingGossip

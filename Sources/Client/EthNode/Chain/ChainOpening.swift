@@ -2,7 +2,6 @@ import StarlingBlocks
 import StarlingExecution
 import StarlingKeyValue
 import StarlingNodeCore
-import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 

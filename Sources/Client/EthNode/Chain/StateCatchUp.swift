@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingEngines
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingStorage
 import StarlingSync
 

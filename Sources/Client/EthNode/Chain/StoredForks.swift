@@ -1,6 +1,5 @@
 package import StarlingBlocks
 package import StarlingKeyValue
-import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 

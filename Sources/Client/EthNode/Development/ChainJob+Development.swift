@@ -1,4 +1,3 @@
-import StarlingBlocks
 import StarlingEngines
 import StarlingExecution
 import StarlingKeyValue

@@ -1,7 +1,4 @@
-import StarlingBlocks
-import StarlingDevP2P
 import StarlingEngines
-import StarlingPrimitives
 
 // The commands of a development chain's user.
 extension EthNode {

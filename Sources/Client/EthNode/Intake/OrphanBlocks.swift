@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingDevP2P
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 

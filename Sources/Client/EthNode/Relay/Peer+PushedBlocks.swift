@@ -1,6 +1,5 @@
 import StarlingDevP2P
 import StarlingEthWire
-import StarlingGossip
 
 // Other clients, which lack `blocks/1`.
 

@@ -1,5 +1,3 @@
-import StarlingBlocks
-import StarlingKeyValue
 package import StarlingNodeCore
 package import StarlingSansIO
 import StarlingStorage

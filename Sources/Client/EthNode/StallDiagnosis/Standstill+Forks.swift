@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingPrimitives
 import StarlingSansIO
 
 extension Standstill.Facts {

@@ -1,6 +1,3 @@
-import StarlingBlocks
-import StarlingDevP2P
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 import StarlingSync

@@ -1,8 +1,6 @@
 import StarlingBlocks
 import StarlingDevP2P
 import StarlingEngines
-import StarlingEthWire
-import StarlingExecution
 import StarlingGossip
 import StarlingPrimitives
 import StarlingSansIO

@@ -1,4 +1,3 @@
-import StarlingPrimitives
 import StarlingRLP
 
 extension EthMessage {

@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingEthWire
-import StarlingPrimitives
 import StarlingRLP
 
 extension CompactBlock {

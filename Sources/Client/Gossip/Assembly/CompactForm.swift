@@ -2,7 +2,6 @@ import StarlingBlocks
 import StarlingDevP2P
 import StarlingEthWire
 import StarlingPrimitives
-import StarlingRLP
 
 /// One peer's compact block, with the transactions found for its short ids.
 struct CompactForm: AssemblyForm {

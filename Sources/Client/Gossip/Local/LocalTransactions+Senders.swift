@@ -1,4 +1,3 @@
-import StarlingBlocks
 package import StarlingPrimitives
 
 extension LocalTransactions {

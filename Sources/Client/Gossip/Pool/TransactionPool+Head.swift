@@ -1,4 +1,3 @@
-import StarlingBlocks
 package import StarlingPrimitives
 package import StarlingSansIO
 

@@ -1,5 +1,4 @@
 package import StarlingDevP2P
-import StarlingPrimitives
 package import StarlingSansIO
 
 // Announcements by short IDs (st.txids/1).

@@ -1,4 +1,3 @@
-import StarlingBlocks
 package import StarlingDevP2P
 package import StarlingEthWire
 package import StarlingPrimitives

@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingDevP2P
 import StarlingEthWire
-import StarlingPrimitives
 import StarlingSansIO
 
 /// Fetches the consensus messages that peers announce.

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingPrimitives
 
 /// One peer's outline, with the transactions found for it so far.
 struct PartialMessage: Sendable {

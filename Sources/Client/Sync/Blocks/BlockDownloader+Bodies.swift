@@ -3,7 +3,6 @@ import StarlingBlocks
 import StarlingConsensusAPI
 import StarlingDevP2P
 import StarlingEthWire
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingDevP2P
 import StarlingEthWire
 import StarlingKeyValue
 import StarlingPrimitives

@@ -1,6 +1,5 @@
 import StarlingBlocks
 package import StarlingDevP2P
-import StarlingEthWire
 package import StarlingRLP
 
 /// The only message of `st.tips/1`: the last blocks of the sender's recent branches.

@@ -1,7 +1,6 @@
 package import StarlingBlocks
 package import StarlingDevP2P
 package import StarlingSansIO
-import StarlingStorage
 
 // Performs the state work of a `SyncPlan`: chooses the pivot, asks whether peers serve its state, and downloads it.
 extension Downloads {

@@ -1,4 +1,3 @@
-import StarlingKeyValue
 package import StarlingSansIO
 import StarlingStorage
 

@@ -2,9 +2,7 @@ import DequeModule
 package import StarlingBlocks
 package import StarlingDevP2P
 package import StarlingEthWire
-import StarlingPrimitives
 package import StarlingSansIO
-import StarlingStorage
 
 /// Downloads bodies, receipts or access lists of blocks whose headers are known.
 ///

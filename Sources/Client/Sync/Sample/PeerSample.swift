@@ -2,8 +2,6 @@ package import StarlingBlocks
 package import StarlingDevP2P
 package import StarlingEthWire
 import StarlingKeyValue
-import StarlingPrimitives
-import StarlingStorage
 
 /// Fetches a little of everything that a snap sync needs from one peer, and verifies it as a sync does.
 ///

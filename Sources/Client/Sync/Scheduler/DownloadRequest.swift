@@ -3,7 +3,6 @@ import StarlingDevP2P
 import StarlingEthWire
 import StarlingPrimitives
 import StarlingSansIO
-import StarlingStorage
 
 /// A request to a peer, from when it is sent until its response has been checked.
 struct DownloadRequest: Sendable {

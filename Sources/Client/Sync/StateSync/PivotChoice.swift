@@ -1,5 +1,3 @@
-import StarlingSansIO
-
 /// Decides when the pivot moves, and where to.
 struct PivotChoice: Sendable {
     /// Peers keep the states of 128 blocks. The pivot is replaced before it reaches that age.

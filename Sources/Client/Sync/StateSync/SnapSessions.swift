@@ -1,6 +1,5 @@
 package import StarlingDevP2P
 package import StarlingEthWire
-import StarlingSansIO
 
 /// The `snap` capability: serves peers' state requests, and emits their responses as events.
 package struct SnapSessions: Capability {

@@ -1,9 +1,7 @@
-import StarlingBlocks
 import StarlingDevP2P
 import StarlingEthWire
 import StarlingPrimitives
 import StarlingSansIO
-import StarlingStorage
 
 /// A poll of several peers for the latest block, with their responses.
 struct HeadPoll: Sendable {

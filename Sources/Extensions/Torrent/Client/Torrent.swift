@@ -1,6 +1,5 @@
 import StarlingBencode
 import StarlingDevP2P
-import StarlingPrimitives
 import StarlingSansIO
 
 /// One torrent of a client: it moves through the phases of `TorrentStatus`, and coordinates peers, mirrors and trackers.

@@ -1,6 +1,5 @@
 import DequeModule
 import StarlingDevP2P
-import StarlingSansIO
 
 // Queues and serves a peer's requests.
 extension TorrentPeer {

@@ -4,7 +4,6 @@ import StarlingEngines
 import StarlingEthNode
 import StarlingExecution
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 

@@ -1,7 +1,6 @@
 import CGuard
 import StarlingEngines
 import StarlingEthCrypto
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 

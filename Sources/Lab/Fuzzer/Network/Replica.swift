@@ -1,13 +1,10 @@
-import StarlingBlocks
 import StarlingDevP2P
 import StarlingEngines
 import StarlingEthCrypto
 import StarlingEthNode
-import StarlingKeyValue
 import StarlingPrimitives
 import StarlingSansIO
 import StarlingSimulator
-import StarlingStorage
 
 /// One instance of a validator: its consensus engine, and the node services that the engine needs. Its disk survives
 /// restarts.

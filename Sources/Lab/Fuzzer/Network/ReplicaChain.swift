@@ -6,7 +6,6 @@ import StarlingExecution
 import StarlingKeyValue
 import StarlingPrimitives
 import StarlingSansIO
-import StarlingSimulator
 package import StarlingStorage
 
 /// The chain of a replica. It runs one operation at a time with the node's `ChainUpdater`, and reports the results to the observer.

@@ -1,8 +1,5 @@
 import StarlingBlocks
 import StarlingDevP2P
-import StarlingEngines
-import StarlingEthCrypto
-import StarlingPrimitives
 package import StarlingSansIO
 import StarlingStorage
 import StarlingVirtualNetwork

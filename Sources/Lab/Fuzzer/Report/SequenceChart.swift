@@ -1,4 +1,3 @@
-import StarlingBlocks
 import StarlingDevP2P
 import StarlingStorage
 

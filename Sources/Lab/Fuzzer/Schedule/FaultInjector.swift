@@ -1,4 +1,3 @@
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingSimulator
 import StarlingStorage

@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingEngines
 import StarlingEthCrypto
-import StarlingEthNode
 import StarlingPrimitives
 import StarlingStorage
 

@@ -1,5 +1,4 @@
 import Dispatch
-import StarlingEngines
 import StarlingSansIO
 import Synchronization
 

@@ -1,7 +1,6 @@
 package import StarlingBlocks
 import StarlingEthNode
 package import StarlingFaults
-import StarlingPrimitives
 package import StarlingSansIO
 
 /// A sans-IO model of the beacon chain, with a consensus client for each node.

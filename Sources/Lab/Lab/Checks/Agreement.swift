@@ -1,5 +1,4 @@
 import StarlingFaults
-import StarlingKeyValue
 package import StarlingPrimitives
 package import StarlingStorage
 

@@ -1,5 +1,4 @@
 import StarlingFaults
-import StarlingPrimitives
 
 /// A statement about a network at one moment.
 indirect enum Condition: Hashable, Sendable {

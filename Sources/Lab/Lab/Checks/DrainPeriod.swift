@@ -1,6 +1,3 @@
-import StarlingEthNode
-import StarlingStorage
-
 /// An extension of a run past its end, in which the remaining transactions must be mined.
 ///
 /// It applies if the file sets no `lost` limit. A scenario then needn't reserve time for its backlog, but inclusion is

@@ -1,7 +1,6 @@
 import StarlingEthNode
 import StarlingFaults
 import StarlingPrimitives
-import StarlingSansIO
 
 /// A check that a playbook asks for in its `checks` section.
 package enum Check: String, CaseIterable, Sendable {

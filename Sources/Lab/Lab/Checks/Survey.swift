@@ -1,6 +1,4 @@
 package import StarlingBlocks
-import StarlingEngines
-import StarlingEthNode
 package import StarlingPrimitives
 import StarlingRLP
 

@@ -1,5 +1,3 @@
-import StarlingFaults
-
 extension Scenario {
     /// The time during which a fault is active. The upper bound is infinite if nothing ends the fault.
     package struct Window {

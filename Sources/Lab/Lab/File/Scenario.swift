@@ -4,7 +4,6 @@ package import StarlingEngines
 package import StarlingEthCrypto
 package import StarlingFaults
 package import StarlingNAT
-import StarlingPrimitives
 package import StarlingVirtualNetwork
 
 /// A test network with its load, faults and adversaries, and the limits that a run must meet. Times are seconds from

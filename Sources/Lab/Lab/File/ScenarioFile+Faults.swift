@@ -1,5 +1,4 @@
 import StarlingFaults
-import StarlingJSONText
 
 extension ScenarioFile {
     /// The keys of a fault, apart from its kind and its start.

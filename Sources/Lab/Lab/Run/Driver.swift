@@ -1,4 +1,3 @@
-import StarlingBlocks
 package import StarlingEthNode
 package import StarlingKeyValue
 package import StarlingNodeCore

@@ -1,7 +1,6 @@
 package import StarlingBlocks
 package import StarlingFaults
 package import StarlingPrimitives
-import StarlingSansIO
 
 /// One run of a scenario or playbook, as a sans-IO state machine. The simulator and a cluster of processes drive it.
 ///

@@ -1,7 +1,6 @@
 package import StarlingFaults
 import StarlingGenesis
 package import StarlingPrimitives
-import StarlingSansIO
 
 /// A change that a tester makes to a running chain, as a step of a playbook or with a command of `cluster`.
 package enum ChainControl: Sendable {

@@ -1,5 +1,4 @@
 import StarlingDiscovery
-import StarlingPrimitives
 import StarlingSansIO
 import Synchronization
 

@@ -1,5 +1,4 @@
 import StarlingDevP2P
-import StarlingGossip
 import StarlingPrimitives
 import StarlingSansIO
 import StarlingTopics

@@ -6,7 +6,6 @@ import StarlingExecution
 import StarlingKeyValue
 import StarlingLab
 import StarlingNodeCore
-import StarlingPrimitives
 import StarlingSimulator
 import StarlingStorage
 import Synchronization

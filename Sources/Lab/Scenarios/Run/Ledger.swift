@@ -3,7 +3,6 @@ import StarlingExecution
 import StarlingPrimitives
 import StarlingSansIO
 import StarlingSimulator
-import StarlingStorage
 import Synchronization
 
 /// Records which messages have reached which nodes, and when.

@@ -5,7 +5,6 @@ import StarlingEngines
 import StarlingEthCrypto
 import StarlingEthNode
 import StarlingExecution
-import StarlingFaults
 import StarlingFuzzer
 import StarlingGenesis
 import StarlingGossip

@@ -1,14 +1,8 @@
-import StarlingDevP2P
-import StarlingEngines
-import StarlingEthCrypto
 import StarlingEthNode
 import StarlingFaults
-import StarlingGossip
 import StarlingLab
 import StarlingNodeCore
 import StarlingPeerBook
-import StarlingPrimitives
-import StarlingSansIO
 import StarlingSimulator
 import StarlingStorage
 

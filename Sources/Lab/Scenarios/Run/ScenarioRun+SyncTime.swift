@@ -3,7 +3,6 @@ import StarlingEthCrypto
 import StarlingEthNode
 import StarlingLab
 import StarlingNodeCore
-import StarlingPrimitives
 import StarlingSimulator
 import StarlingStorage
 

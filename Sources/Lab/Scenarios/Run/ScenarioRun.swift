@@ -1,13 +1,10 @@
 import StarlingBlocks
 import StarlingEthCrypto
 import StarlingEthNode
-import StarlingExecution
 import StarlingFaults
 package import StarlingLab
-import StarlingNodeCore
 import StarlingSansIO
 package import StarlingSimulator
-import StarlingStorage
 
 /// One run of a scenario with one seed.
 package final class ScenarioRun {

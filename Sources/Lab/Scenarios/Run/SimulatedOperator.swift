@@ -5,7 +5,6 @@ import StarlingEthCrypto
 import StarlingEthNode
 import StarlingExecution
 import StarlingFaults
-import StarlingGossip
 import StarlingKeyValue
 import StarlingLab
 import StarlingNodeCore

@@ -2,7 +2,6 @@ import Dispatch
 import StarlingDevP2P
 package import StarlingEngines
 package import StarlingFuzzer
-import StarlingKeyValue
 package import StarlingLab
 import StarlingSansIO
 import StarlingStorage

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingDevP2P
 package import StarlingEthNode
 import StarlingEthWire
 package import StarlingPrimitives

@@ -1,6 +1,5 @@
 package import StarlingDevP2P
 import StarlingDiscovery
-import StarlingEthCrypto
 import StarlingGossip
 import StarlingNodeCore
 package import StarlingNodeRecord

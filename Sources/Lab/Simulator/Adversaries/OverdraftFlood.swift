@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingDevP2P
 package import StarlingEthCrypto
 import StarlingEthWire
 package import StarlingPrimitives

@@ -1,7 +1,6 @@
 package import StarlingDevP2P
 import StarlingEthWire
 import StarlingPeerBook
-import StarlingPrimitives
 package import StarlingSansIO
 
 /// Alternates between perfect behaviour, which earns it protected slots and good positions in the meshes, and relaying

@@ -5,7 +5,6 @@ import StarlingEthWire
 import StarlingGossip
 package import StarlingPrimitives
 package import StarlingSansIO
-import StarlingStorage
 
 /// Sends blocks with forged seals, and tries to make its victims wait for a block that doesn't exist.
 ///

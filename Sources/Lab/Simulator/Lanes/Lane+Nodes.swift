@@ -1,5 +1,4 @@
 import StarlingDevP2P
-import StarlingNAT
 import StarlingNodeCore
 import StarlingNodeLists
 import StarlingPrimitives

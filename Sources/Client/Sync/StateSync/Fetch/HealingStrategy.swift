@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingDevP2P
 import StarlingSansIO
-import StarlingStorage
 
 /// Chooses how to heal a state that was downloaded from several pivots: with access lists if peers have them, otherwise
 /// by comparing trie nodes.

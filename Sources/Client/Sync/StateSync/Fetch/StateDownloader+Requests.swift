@@ -1,7 +1,6 @@
 import StarlingDevP2P
 import StarlingEthWire
 import StarlingSansIO
-import StarlingStorage
 
 // Turns missing parts into requests, and responses into checks.
 extension StateDownloader: Downloader {

@@ -1,7 +1,6 @@
 package import StarlingBlocks
 package import StarlingDevP2P
 package import StarlingEthWire
-import StarlingPrimitives
 package import StarlingSansIO
 import StarlingStorage
 

@@ -1,6 +1,5 @@
 package import StarlingBlocks
 package import StarlingPrimitives
-import StarlingStorage
 
 /// The block whose state is being downloaded. Peers keep only about the last 128 states, so the pivot moves forward
 /// periodically.

@@ -1,7 +1,6 @@
 package import StarlingBlocks
 import StarlingPrimitives
 import StarlingRLP
-import StarlingStorage
 
 /// The progress of a state download, which is stored with the missing parts.
 package struct StateProgress: Hashable, Sendable {
