@@ -22,9 +22,7 @@ STANDARD_WITNESSES = {
 # Declarations that only tests use, with the reason. Don't add entries.
 TEST_ONLY = {
     "EthNode.servedRange": "the range advertised to peers; production code reads it from the node's components",
-    "PeerBook.candidateCount": "operators see candidates by source instead",
     "PeerBook.pendingSessionCount": "operators see only established peers",
-    "ChainConfig.withoutTimeForks": "the fork schedule of older nodes",
 }
 
 # Names that SwiftNIO, the standard library or the compiler uses.

@@ -2,24 +2,18 @@
 package enum BLS12381 {
     package static func addG1(_ input: UnsafeRawBufferPointer) -> [UInt8]? { add(input, G1Curve.self) }
     package static func addG2(_ input: UnsafeRawBufferPointer) -> [UInt8]? { add(input, G2Curve.self) }
-    /// Multi-scalar multiplication (MSM).
-    package static func multiplyG1(_ input: UnsafeRawBufferPointer) -> [UInt8]? { multiplyG1(input, until: nil) }
-    package static func multiplyG2(_ input: UnsafeRawBufferPointer) -> [UInt8]? { multiplyG2(input, until: nil) }
 
-    /// As `multiplyG1(_:)`, but polls `isCancelled` after every 128 points, and returns nil once that is true.
+    /// Multi-scalar multiplication (MSM) in G1. Polls `isCancelled` after every 128 points, and returns nil once that is true.
     package static func multiplyG1(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> [UInt8]? {
         multiply(input, G1Curve.self, until: isCancelled)
     }
 
-    /// As `multiplyG2(_:)`, but polls `isCancelled` after every 128 points, and returns nil once that is true.
+    /// As `multiplyG1`, in G2.
     package static func multiplyG2(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> [UInt8]? {
         multiply(input, G2Curve.self, until: isCancelled)
     }
 
-    /// Whether the product of the pairings is one.
-    package static func pairingCheck(_ input: UnsafeRawBufferPointer) -> Bool? { pairingCheck(input, until: nil) }
-
-    /// As `pairingCheck(_:)`, but polls `isCancelled` every few pairs, and returns nil once that is true.
+    /// Whether the product of the pairings is one. Polls `isCancelled` every few pairs, and returns nil once that is true.
     package static func pairingCheck(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> Bool? {
         input.isEmpty ? nil : pairingIsOne(encoded: input, until: isCancelled)
     }

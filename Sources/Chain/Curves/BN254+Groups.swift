@@ -89,9 +89,6 @@ extension BN254 {
 }
 
 extension BN254: PairingCurves {
-    package typealias G1 = Point<G1Curve>
-    package typealias G2 = Point<G2Curve>
-
     /// 6x + 2.
     static let loopDigits = Limbs.signedDigits(6 * UInt128(x) + 2, width: 2)
 }

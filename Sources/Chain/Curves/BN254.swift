@@ -20,9 +20,7 @@ package enum BN254 {
     }
 
     /// Whether the product of the pairings is one; nil if the input is invalid.
-    package static func pairingCheck(_ input: UnsafeRawBufferPointer) -> Bool? { pairingCheck(input, until: nil) }
-
-    /// As `pairingCheck(_:)`, but polls `isCancelled` every few pairs, and returns nil once that is true.
+    /// Polls `isCancelled` every few pairs, and returns nil once that is true.
     package static func pairingCheck(_ input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> Bool? {
         pairingIsOne(encoded: input, until: isCancelled)
     }

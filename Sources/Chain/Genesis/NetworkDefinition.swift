@@ -10,7 +10,7 @@ package struct NetworkDefinition: Hashable, Sendable {
     /// The genesis block and its accounts.
     package var genesis: Genesis
     /// The nodes to contact first.
-    package var bootnodes: [EnodeURL]
+    package var bootnodes: [EnodeURL] = []
     /// The bootnodes' node records. Unlike an enode URL, a record can have both an IPv4 and an IPv6 address.
     var records: [NodeRecord] = []
     /// The network's DNS node lists (EIP-1459).
@@ -22,15 +22,10 @@ package struct NetworkDefinition: Hashable, Sendable {
     /// Warnings about the genesis file, and reports of overridden forks, one sentence each.
     package var notes: [String] = []
 
-    package init(
-        name: String, genesis: Genesis, bootnodes: [EnodeURL] = [], networkID: UInt64? = nil,
-        expected: ExpectedGenesis? = nil
-    ) {
+    package init(name: String, genesis: Genesis) {
         self.name = name
         self.genesis = genesis
-        self.bootnodes = bootnodes
-        self.networkID = networkID ?? genesis.config.chainID
-        self.expected = expected
+        networkID = genesis.config.chainID
     }
 
     /// A local test network sealed by `signers`. Equal arguments give the same genesis.

@@ -68,9 +68,6 @@ package struct NodeSet: TrieNodeSource {
         for (hash, encoding) in zip(Keccak256.hashes(of: encodings), encodings) { nodes[hash] = encoding }
     }
 
-    /// The number of nodes.
-    package var count: Int { nodes.count }
-
     /// Adds the nodes returned by `MerkleTrie.commit()`, whose hashes are not checked.
     package mutating func insert(_ added: some Sequence<(hash: Hash32, encoding: [UInt8])>) {
         for node in added { nodes[node.hash] = node.encoding }

@@ -7,4 +7,8 @@ extension FixedWidthInteger {
     package init(bigEndianBytes bytes: some Sequence<UInt8>) {
         self = bytes.reduce(0) { $0 << 8 | Self(truncatingIfNeeded: $1) }
     }
+
+    /// All bytes of the integer, the most significant first.
+    @inlinable
+    package var bigEndianBytes: [UInt8] { withUnsafeBytes(of: bigEndian) { Array($0) } }
 }

@@ -48,7 +48,7 @@ public enum Groth16 {
                 sum = next
             }
             let pairs: [UInt8] = Array([negatedA, proof.b, alpha, beta, sum, gamma, proof.c, delta].joined())
-            return pairs.withUnsafeBytes { BN254.pairingCheck($0) } == true
+            return pairs.withUnsafeBytes { BN254.pairingCheck($0, until: nil) } == true
         }
     }
 

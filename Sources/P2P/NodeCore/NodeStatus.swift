@@ -15,12 +15,6 @@ public struct NodeStatus: Sendable {
     public let startedAt: Instant
     /// The signed node record (ENR, EIP-778) used in discovery.
     public let record: NodeRecord
-
-    package init(peerCount: Int, startedAt: Instant, record: NodeRecord) {
-        self.peerCount = peerCount
-        self.startedAt = startedAt
-        self.record = record
-    }
 }
 
 /// The state of a peer.
@@ -37,18 +31,6 @@ public struct PeerStatus: Sendable {
     public let isTrusted: Bool
     /// Whether the peer is a static peer, which the node stays connected to.
     public let isStatic: Bool
-
-    package init(
-        peer: Peer, capabilities: [CapabilityName], since: Instant, reputation: PeerReputation?, isTrusted: Bool,
-        isStatic: Bool
-    ) {
-        self.peer = peer
-        self.capabilities = capabilities
-        self.since = since
-        self.reputation = reputation
-        self.isTrusted = isTrusted
-        self.isStatic = isStatic
-    }
 }
 
 extension PeerStatus {
@@ -69,12 +51,6 @@ public struct CapabilityStatus: Sendable, Hashable {
     public let peerCount: Int
     /// The messages and bytes since the node started.
     public let metrics: CapabilityMetrics
-
-    package init(name: CapabilityName, peerCount: Int, metrics: CapabilityMetrics) {
-        self.name = name
-        self.peerCount = peerCount
-        self.metrics = metrics
-    }
 }
 
 // The state of a running node, for other modules. `snapshot` has all of it.

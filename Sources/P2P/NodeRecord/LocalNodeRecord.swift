@@ -8,23 +8,18 @@ package struct LocalNodeRecord: Sendable {
     /// The current record.
     package private(set) var record: NodeRecord
 
-    /// Signs the first record.
+    /// Signs the first record. Its sequence number is the Unix time in milliseconds, so that a restarted node doesn't
+    /// use a number twice (as in go-ethereum).
     ///
-    /// - Parameter previousSeq: the sequence number of the last record that this key signed, if it was stored. The
-    ///   first number is above it and at least the Unix time in milliseconds, so that a node which lost its store
-    ///   doesn't use a number twice (as in go-ethereum).
     /// - Throws: as `NodeRecordDraft.signed`.
-    package init(
-        key: PrivateKey, draft: NodeRecordDraft, previousSeq: UInt64? = nil, now: Instant
-    ) throws(NodeRecordError) {
+    package init(key: PrivateKey, draft: NodeRecordDraft, now: Instant) throws(NodeRecordError) {
         self.key = key
         self.draft = draft
         let clock = UInt64(max(1, now.nanoseconds / 1_000_000))
-        let next = previousSeq.map { $0 == .max ? $0 : $0 + 1 } ?? 0
-        record = try draft.signed(seq: max(clock, next), by: key)
+        record = try draft.signed(seq: clock, by: key)
     }
 
-    /// The record's sequence number, to be stored for the next start.
+    /// The record's sequence number.
     package var seq: UInt64 { record.seq }
 
     /// Modifies the pairs, and returns whether a new record was signed. Setting a pair to its current value is not a

@@ -76,7 +76,6 @@ package struct PeerBook: Sendable {
     package var pendingInboundCount: Int { connections.pendingInboundCount(in: .handshake) }
     /// The number of inbound connections that have exchanged Hellos, but whose session isn't open.
     package var pendingSessionCount: Int { connections.pendingInboundCount(in: .session) }
-    package var candidateCount: Int { candidates.count }
     /// The static nodes that have an address, ordered by id.
     package var staticContacts: [NodeContact] { candidates.statics.sorted().compactMap { candidates[$0]?.contact } }
     /// Whether there are free slots for dialed peers.

@@ -94,3 +94,12 @@ import Testing
         }
     }
 }
+
+extension ChainConfig {
+    /// The config without forks that are activated by time.
+    var withoutTimeForks: ChainConfig {
+        var config = self
+        for fork in Self.timeForks { config[keyPath: fork.path] = nil }
+        return config
+    }
+}

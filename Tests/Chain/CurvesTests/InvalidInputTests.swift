@@ -5,9 +5,10 @@ import Testing
 @Suite struct InvalidInputTests {
     private static let operations: [(name: String, size: Int, run: @Sendable (UnsafeRawBufferPointer) -> Bool)] = [
         ("addG1", 256, { BLS12381.addG1($0) != nil }), ("addG2", 512, { BLS12381.addG2($0) != nil }),
-        ("multiplyG1", 160, { BLS12381.multiplyG1($0) != nil }),
-        ("multiplyG2", 288, { BLS12381.multiplyG2($0) != nil }),
-        ("pairingCheck", 384, { BLS12381.pairingCheck($0) != nil }), ("mapToG1", 64, { BLS12381.mapToG1($0) != nil }),
+        ("multiplyG1", 160, { BLS12381.multiplyG1($0, until: nil) != nil }),
+        ("multiplyG2", 288, { BLS12381.multiplyG2($0, until: nil) != nil }),
+        ("pairingCheck", 384, { BLS12381.pairingCheck($0, until: nil) != nil }),
+        ("mapToG1", 64, { BLS12381.mapToG1($0) != nil }),
         ("mapToG2", 128, { BLS12381.mapToG2($0) != nil }),
     ]
 
@@ -39,8 +40,11 @@ import Testing
     @Test func pointOutsideTheGroup() {
         let point = [UInt8](repeating: 0, count: 127) + [2]
         #expect((point + point).withUnsafeBytes(BLS12381.addG1) != nil)
-        #expect((point + [UInt8](repeating: 1, count: 32)).withUnsafeBytes(BLS12381.multiplyG1) == nil)
-        #expect((point + [UInt8](repeating: 0, count: 256)).withUnsafeBytes(BLS12381.pairingCheck) == nil)
+        #expect(
+            (point + [UInt8](repeating: 1, count: 32)).withUnsafeBytes { BLS12381.multiplyG1($0, until: nil) } == nil)
+        #expect(
+            (point + [UInt8](repeating: 0, count: 256)).withUnsafeBytes { BLS12381.pairingCheck($0, until: nil) } == nil
+        )
     }
 
     @Test func randomBytes() {

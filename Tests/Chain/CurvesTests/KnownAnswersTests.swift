@@ -55,8 +55,8 @@ import Testing
         let two = [String(repeating: "0", count: 63) + "2"]
         try expect("g1+g1", BLS12381.addG1, 64, Self.blsG1 + Self.blsG1, Self.bls2G1)
         try expect("g2+g2", BLS12381.addG2, 64, Self.blsG2 + Self.blsG2, Self.bls2G2)
-        try expect("bls_g1mul_(g1+g1=2*g1)", BLS12381.multiplyG1, 64, Self.blsG1 + two, Self.bls2G1)
-        try expect("bls_g2mul_(g2+g2=2*g2)", BLS12381.multiplyG2, 64, Self.blsG2 + two, Self.bls2G2)
+        try expect("bls_g1mul_(g1+g1=2*g1)", { BLS12381.multiplyG1($0, until: nil) }, 64, Self.blsG1 + two, Self.bls2G1)
+        try expect("bls_g2mul_(g2+g2=2*g2)", { BLS12381.multiplyG2($0, until: nil) }, 64, Self.blsG2 + two, Self.bls2G2)
     }
 
     @Test func maps() throws {

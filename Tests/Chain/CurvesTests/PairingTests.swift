@@ -22,7 +22,7 @@ import Testing
             0x12c85ea5db8c6deb4aab71808dcb408fe3d1e7690c43d37b4ce6cc0166fa7daa,
         ]
         func pairing(_ y: BN254.Base) -> [UInt8] { ([1, y] + second).flatMap(\.bytes) }
-        func check(_ input: [UInt8]) -> Bool? { input.withUnsafeBytes(BN254.pairingCheck) }
+        func check(_ input: [UInt8]) -> Bool? { input.withUnsafeBytes { BN254.pairingCheck($0, until: nil) } }
         #expect(check(pairing(2) + pairing(-BN254.Base(2))) == true)
         #expect(check(pairing(2) + pairing(2)) == false)
         #expect(check([]) == true)
@@ -46,7 +46,7 @@ import Testing
             0x20616720904c4e3ec2056718d1a8fd28cb3978424461aec3ed1ee4534b60ca11,
         ]
         for first: [BN254.Base] in [[0, 0], [1, 2]] {
-            #expect((first + order10069).flatMap(\.bytes).withUnsafeBytes(BN254.pairingCheck) == nil)
+            #expect((first + order10069).flatMap(\.bytes).withUnsafeBytes { BN254.pairingCheck($0, until: nil) } == nil)
         }
         let order13: [BLS12381.Base] = [
             0x043ff79d06a80add8340a1a548d700c5ffeef5b14a3e246834d320e323d9fcc76bae16f9f2763ab556905843518bc0c2,
@@ -64,8 +64,8 @@ import Testing
         let other = try #require(infinity.prefix(64).withUnsafeBytes(BLS12381.mapToG1))
         for second in [order13, order23] {
             let bytes = second.flatMap { infinity.prefix(16) + $0.bytes }
-            #expect((infinity + bytes).withUnsafeBytes(BLS12381.pairingCheck) == nil)
-            #expect((other + bytes).withUnsafeBytes(BLS12381.pairingCheck) == nil)
+            #expect((infinity + bytes).withUnsafeBytes { BLS12381.pairingCheck($0, until: nil) } == nil)
+            #expect((other + bytes).withUnsafeBytes { BLS12381.pairingCheck($0, until: nil) } == nil)
         }
     }
 }

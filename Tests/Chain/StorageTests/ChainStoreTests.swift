@@ -52,7 +52,7 @@ struct ChainStoreTests {
         #expect(try !chain.contains(.zero))
         let head = try #require(try chain.head())
         #expect(head == ChainHead(hash: block.hash, header: block.header, totalDifficulty: .max))
-        #expect(try chain.encodedHeader(block.hash) == block.header.rlp)
+        #expect(try chain.encodedHeader(of: BlockID(number: block.header.number, hash: block.hash)) == block.header.rlp)
         #expect(try chain.encodedBody(block.hash) == block.body.rlp)
         #expect(try chain.encodedReceipts(block.hash)?.isEmpty == false)
         for (index, transaction) in block.transactions.enumerated() {
@@ -104,7 +104,7 @@ struct ChainStoreTests {
         }
         for (start, limit) in [(0, 300), (0, 1000), (250, 10), (299, 5), (300, 5), (100, 0)] as [(UInt64, Int)] {
             var hashes: [Hash32] = []
-            try chain.forEachCanonicalHeader(from: start, limit: limit) { hash, encoded in
+            try chain.visitCanonicalHeaders(from: start, limit: limit) { hash, encoded in
                 #expect(Keccak256.hash(encoded) == hash)
                 hashes.append(hash)
                 return true
@@ -112,7 +112,7 @@ struct ChainStoreTests {
             #expect(hashes == canonical.dropFirst(Int(start)).prefix(limit).map(\.hash))
         }
         var count = 0
-        try chain.forEachCanonicalHeader(from: 5, limit: 100) { _, _ in
+        try chain.visitCanonicalHeaders(from: 5, limit: 100) { _, _ in
             count += 1
             return count < 3
         }

@@ -62,7 +62,7 @@ struct MissingRecordTests {
 
     private func scannedHashes() throws -> [Hash32] {
         var hashes: [Hash32] = []
-        try chain.forEachCanonicalHeader(from: 0, limit: 10) { hash, _ in
+        try chain.visitCanonicalHeaders(from: 0, limit: 10) { hash, _ in
             hashes.append(hash)
             return true
         }

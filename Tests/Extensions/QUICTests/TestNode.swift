@@ -5,9 +5,10 @@ import StarlingEthCrypto
 import StarlingNodeRecord
 import StarlingPrimitives
 import StarlingQUIC
-import StarlingRuntime
 import Synchronization
 import Testing
+
+@testable import StarlingRuntime
 
 extension Trait where Self == ConditionTrait {
     static var needsQUIC: Self {

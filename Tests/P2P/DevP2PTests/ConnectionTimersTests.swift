@@ -172,24 +172,4 @@ struct ConnectionTimersTests {
         pair.initiator.deadlineReached(now: Fixture.start + .seconds(120))
         #expect(pair.initiator.takeEvents(now: pair.now).closed == .timeout(.write))
     }
-
-    @Test func progressExtendsARequestsTimeoutUpToALimit() {
-        let peer = TestPeer.make(1)
-        var table = RequestTable<Int>(maxPerPeer: 1, maxCount: 1)
-        _ = table.add(0, to: peer, timeout: .seconds(5), now: Fixture.start)
-        table.extendTimeouts([peer.connection: Fixture.start + .seconds(4)])
-        #expect(table.deadline == Fixture.start + .seconds(9))
-        table.extendTimeouts([peer.connection: Fixture.start + .seconds(79)])
-        #expect(table.deadline == Fixture.start + .seconds(80))
-    }
-
-    @Test func otherPeersTransfersExcuseASilenceUpToALimit() {
-        let (peer, other) = (TestPeer.make(1), TestPeer.make(2).connection)
-        var table = RequestTable<Int>(maxPerPeer: 1, maxCount: 1)
-        _ = table.add(0, to: peer, timeout: .seconds(5), now: Fixture.start)
-        for (sender, second, deadline) in [(other, 4, 9), (other, 18, 20), (peer.connection, 19, 24), (other, 38, 39)] {
-            table.extendTimeouts([sender: Fixture.start + .seconds(second)])
-            #expect(table.deadline == Fixture.start + .seconds(deadline))
-        }
-    }
 }

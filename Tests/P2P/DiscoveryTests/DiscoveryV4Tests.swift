@@ -1,9 +1,10 @@
-import StarlingDiscovery
 import StarlingEthCrypto
 import StarlingNodeRecord
 import StarlingPrimitives
 import StarlingSansIO
 import Testing
+
+@testable import StarlingDiscovery
 
 /// One machine and a peer made of bare packets: every rule about who is answered and who is believed.
 @Suite struct DiscoveryV4Tests {
@@ -338,5 +339,17 @@ import Testing
                 #expect(copy.takeEffects().isEmpty)
             }
         }
+    }
+}
+
+extension NodeDiscovery {
+    /// Sets the advertised endpoint; without an address it is learned from peers.
+    ///
+    /// - Throws: as `NodeRecordDraft.signed`; the endpoint is then unchanged.
+    mutating func setEndpoint(ip: IPAddress?, udpPort: UInt16, tcpPort: UInt16) throws(NodeRecordError) {
+        try local.setEndpoint(
+            LocalEndpoint(
+                addresses: [ip].compactMap(\.self), learning: ip == nil ? .all : [], udpPort: udpPort, tcpPort: tcpPort)
+        )
     }
 }

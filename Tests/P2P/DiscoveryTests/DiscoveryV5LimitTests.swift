@@ -212,7 +212,7 @@ struct DiscoveryV5LimitTests {
         var draft = NodeRecordDraft()
         draft.set("padding", bytes: [UInt8](repeating: 1, count: 150))
         let record = try draft.signed(seq: 5, by: peer.key)
-        let request = RecordRequest(PeerV5(id: peer.id, endpoint: peer.endpoint), [9], [1])
+        let request = RecordRequest(peer: PeerV5(id: peer.id, endpoint: peer.endpoint), requestID: [9], distances: [1])
         let local = rounds.node.local
         rounds.node.sides.v5?.respond(to: request, with: [NodeRecord](repeating: record, count: 30), as: local)
         rounds.node.handleOutcomes(rounds.now)

@@ -16,15 +16,6 @@ import Testing
         #expect(local.record.publicKey == key.publicKey)
     }
 
-    @Test func theFirstNumberIsAboveTheStoredOne() throws {
-        let behind = try LocalNodeRecord(key: key, draft: NodeRecordDraft(), previousSeq: 7, now: start)
-        #expect(behind.seq == 1_700_000_000_000)
-        let ahead = try LocalNodeRecord(key: key, draft: NodeRecordDraft(), previousSeq: 1_800_000_000_000, now: start)
-        #expect(ahead.seq == 1_800_000_000_001)
-        let last = try LocalNodeRecord(key: key, draft: NodeRecordDraft(), previousSeq: .max, now: start)
-        #expect(last.seq == .max)
-    }
-
     @Test func onlyAChangeMakesANewRecord() throws {
         var local = try LocalNodeRecord(key: key, draft: NodeRecordDraft(), now: start)
         let first = local.seq

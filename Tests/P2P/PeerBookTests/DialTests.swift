@@ -297,3 +297,7 @@ import Testing
         #expect(run() == run())
     }
 }
+
+extension PeerBook {
+    var candidateCount: Int { candidates.count }
+}

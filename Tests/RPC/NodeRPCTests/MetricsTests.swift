@@ -2,7 +2,6 @@ import StarlingDevP2P
 import StarlingEthCrypto
 import StarlingEthNode
 import StarlingJSONRPC
-import StarlingNodeCore
 import StarlingNodeRPC
 import StarlingPeerBook
 import StarlingPrimitives
@@ -10,6 +9,8 @@ import StarlingRuntime
 import StarlingStorage
 import StarlingTestVectors
 import Testing
+
+@testable import StarlingNodeCore
 
 @Suite("GET /metrics")
 struct MetricsTests {

@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingEthCrypto
 import StarlingJSONRPC
-import StarlingNodeCore
 import StarlingNodeRPC
 import StarlingNodeRecord
 import StarlingPeerBook
@@ -16,6 +15,7 @@ import Testing
 
 @testable import StarlingDevP2P
 @testable import StarlingEthNode
+@testable import StarlingNodeCore
 
 @Suite("web3_*, net_*, txpool_*, admin_*, rpc_*, starling_*")
 struct NodeMethodTests {

@@ -2,7 +2,6 @@ import Foundation
 import StarlingAssets
 import StarlingBlocks
 import StarlingFiles
-import StarlingNodeCore
 import StarlingNodeRPC
 import StarlingNodeRecord
 import StarlingPeerBook
@@ -13,6 +12,7 @@ import Testing
 
 @testable import StarlingJSONRPC
 @testable import StarlingMonitoring
+@testable import StarlingNodeCore
 @testable import StarlingSync
 
 @Suite("What people and watchdogs get: the status page, /health, where peers come from")

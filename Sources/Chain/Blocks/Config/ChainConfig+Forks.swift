@@ -64,11 +64,4 @@ extension ChainConfig {
     /// Whether the chain defaults to Ethash, because the config names no other consensus. Blocks with a difficulty then
     /// earn Ethereum's block reward. `isEthash` is stricter: the config names Ethash, so its header rules apply too.
     package var usesEthash: Bool { clique == nil && sections.isEmpty }
-
-    /// The config without forks that are activated by time.
-    var withoutTimeForks: ChainConfig {
-        var config = self
-        for fork in Self.timeForks { config[keyPath: fork.path] = nil }
-        return config
-    }
 }

@@ -43,11 +43,10 @@ package struct Outcome: Sendable {
     /// The address of the new contract, even if its creation has failed.
     package var created: Address?
 
-    package init(_ ending: Ending, output: [UInt8] = [], gasLeft: UInt64, created: Address? = nil) {
+    package init(_ ending: Ending, output: [UInt8] = [], gasLeft: UInt64) {
         self.ending = ending
         self.output = output
         self.gasLeft = gasLeft
-        self.created = created
     }
 }
 

@@ -1,18 +1,12 @@
 package import StarlingBlocks
-public import StarlingKeyValue
-public import StarlingPrimitives
+package import StarlingKeyValue
+package import StarlingPrimitives
 import StarlingRLP
 
 // Records are stored in their `eth` wire encoding, so they are served without re-encoding. The single-record methods
 // return nil if the block is unknown.
 extension ChainStore {
     /// The header's RLP.
-    package func encodedHeader(_ hash: Hash32) throws(StorageError) -> [UInt8]? {
-        guard let number = try number(of: hash) else { return nil }
-        return try encodedHeader(of: BlockID(number: number, hash: hash))
-    }
-
-    /// The header's RLP, in one look-up.
     package func encodedHeader(of block: BlockID) throws(StorageError) -> [UInt8]? {
         try store.encodedHeader(of: block)
     }
@@ -41,13 +35,7 @@ extension ChainStore {
 
     /// Calls `body` with the hash and the RLP of each canonical header from `number` on, in ascending order, until
     /// `body` returns false or `limit` is reached. This takes two scans for any number of headers.
-    public func forEachCanonicalHeader(
-        from number: UInt64, limit: Int, _ body: (_ hash: Hash32, _ encoded: [UInt8]) -> Bool
-    ) throws(StorageError) {
-        try visitCanonicalHeaders(from: number, limit: limit) { body($0, Array($1)) }
-    }
-
-    /// Like `forEachCanonicalHeader`, without copying: the bytes are valid only during the call of `body`.
+    /// The bytes are valid only during the call of `body`.
     package func visitCanonicalHeaders(
         from number: UInt64, limit: Int, _ body: (_ hash: Hash32, _ encoded: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
@@ -68,17 +56,10 @@ extension ChainStore {
     }
 
     /// Calls `body` with the encoded record of each block, in the order of `hashes`, until it returns false or until a block
-    /// has none.
+    /// has none. The bytes are valid only during the call of `body`.
     ///
     /// - Parameter column: `bodies` or `receipts`.
     /// - Complexity: one scan for each run of consecutive blocks, and about two lookups for any other block.
-    public func forEachRecord(
-        in column: Column, of hashes: [Hash32], _ body: (_ encoded: [UInt8]) -> Bool
-    ) throws(StorageError) {
-        try visitRecords(in: column, of: hashes) { body(Array($0)) }
-    }
-
-    /// Like `forEachRecord`, without copying: the bytes are valid only during the call of `body`.
     package func visitRecords(
         in column: Column, of hashes: [Hash32], _ body: (_ encoded: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {

@@ -64,10 +64,10 @@ package struct FirstFormat: Sendable {
         return true
     }
 
-    private func write(durable: Bool = false, _ change: (inout WriteBatch) -> Void) throws(StateError) {
+    private func write(_ change: (inout WriteBatch) -> Void) throws(StateError) {
         var batch = WriteBatch()
         change(&batch)
-        try inStorage { () throws(StorageError) in try chain.store.write(batch, durable: durable) }
+        try inStorage { () throws(StorageError) in try chain.store.write(batch, durable: false) }
     }
 
     static func damaged(_ reason: String) -> StateError { .storage(.damaged(reason: reason)) }

@@ -29,11 +29,6 @@ public struct RequestTable<Pending: Sendable>: Sendable {
     private struct Entry: Sendable {
         let connection: ConnectionID
         let pending: Pending
-        /// The request's timeout, capped at 60 s. `extendTimeouts` limits its extensions to multiples of this.
-        let unit: Duration
-        let sentAt: Instant
-        /// When a slow transfer from this peer last progressed; initially `sentAt`.
-        var progressedAt: Instant
     }
 
     /// A request id with its receiver: identifies a late response.
@@ -79,20 +74,13 @@ public struct RequestTable<Pending: Sendable>: Sendable {
 
     func count(of connection: ConnectionID) -> Int { countByPeer[connection] ?? 0 }
 
-    /// A pending request and its connection; nil if none has this id.
-    package subscript(id: UInt64) -> (pending: Pending, connection: ConnectionID)? {
-        entries[id].map { ($0.pending, $0.connection) }
-    }
-
     /// Records a request to `peer` and returns the id to send with it; nil if `maxCount` or `maxPerPeer` is reached.
     public mutating func add(_ pending: Pending, to peer: Peer, timeout: Duration, now: Instant) -> UInt64? {
         let owed = count(of: peer)
         guard owed < maxPerPeer, entries.count < maxCount else { return nil }
         let id = nextID
         nextID &+= 1
-        entries[id] = Entry(
-            connection: peer.connection, pending: pending,
-            unit: min(timeout, .seconds(60)), sentAt: now, progressedAt: now)
+        entries[id] = Entry(connection: peer.connection, pending: pending)
         countByPeer[peer.connection] = owed + 1
         deadlines.set(id, to: now + timeout)
         deadline = deadlines.next
@@ -107,27 +95,6 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         }
         remove(id, of: entry.connection)
         return .expected(entry.pending)
-    }
-
-    /// Postpones the timeouts of requests whose responses may still be arriving, or may be queued on this node's
-    /// downlink behind other peers' data.
-    ///
-    /// - Parameter transfers: `HostContext.transfers`.
-    /// - Complexity: O(n log n).
-    package mutating func extendTimeouts(
-        _ transfers: [ConnectionID: Instant], where matches: (Pending) -> Bool = { _ in true }
-    ) {
-        guard let progress = transfers.values.max() else { return }
-        for id in entries.keys.sorted() {
-            guard let entry = entries[id], let due = deadlines[id], matches(entry.pending) else { continue }
-            let own = max(entry.progressedAt, transfers[entry.connection] ?? entry.sentAt)
-            entries[id]?.progressedAt = own
-            let limit = min(
-                own + max(entry.unit * TransferProgress.maxSilenceFactor, TransferProgress.grace),
-                entry.sentAt + entry.unit * TransferProgress.maxTimeoutFactor)
-            deadlines.set(id, to: max(due, min(progress + TransferProgress.grace, limit)))
-        }
-        deadline = deadlines.next
     }
 
     /// Removes and returns the next request that has timed out; nil if there is none. Call it until it returns nil.

@@ -63,8 +63,6 @@ public struct RequestTracker<Pending: Sendable>: Sendable {
         return answer
     }
 
-    package mutating func extendTimeouts(_ transfers: [ConnectionID: Instant]) { table.extendTimeouts(transfers) }
-
     /// Removes and returns the next request that has timed out, and counts it against its peer; nil if there is none.
     /// Call it until it returns nil.
     public mutating func popTimedOut(now: Instant) -> Failed? {

@@ -5,11 +5,8 @@ import StarlingSansIO
 package struct TransferProgress: Sendable {
     /// The minimum rate that counts as progress. A slower peer counts as silent.
     package static let minBytesPerSecond: Double = 1_024
-    /// The time after the latest progress during which requests do not time out, subject to the two limits below.
+    /// The time after the latest progress during which requests do not time out, subject to the limit below.
     package static let grace: Duration = .seconds(5)
-    /// The maximum factor by which a request's timeout grows. Without it, a peer could delay a response forever by
-    /// sending other messages.
-    package static let maxTimeoutFactor: Int = 16
     /// The number of timeouts for which a silent peer is excused while other peers' slow transfers may be saturating
     /// this node's downlink.
     package static let maxSilenceFactor: Int = 4

@@ -1,4 +1,3 @@
-import StarlingEthCrypto
 import StarlingNodeRecord
 import StarlingPrimitives
 import StarlingSansIO
@@ -105,10 +104,12 @@ extension DiscoveryV5 {
             send(MessageV5(requestID: message.requestID, pong), to: peer, as: local)
             if let contact = sessions[peer]?.contact { outcomes.append(.contacted(contact, seq: seq)) }
         case .findNode(let distances):
-            outcomes.append(.recordsRequested(RecordRequest(peer, message.requestID, distances)))
+            outcomes.append(
+                .recordsRequested(RecordRequest(peer: peer, requestID: message.requestID, distances: distances)))
         case .talkRequest(let protocolID, let request):
             outcomes.append(
-                .talkRequested(TalkRequestV5(peer, message.requestID, protocolID: protocolID, message: request)))
+                .talkRequested(
+                    TalkRequestV5(peer: peer, requestID: message.requestID, protocolID: protocolID, message: request)))
         case .pong, .nodes, .talkResponse: break
         }
         return .handled

@@ -6,12 +6,6 @@ struct RecordRequest: Sendable {
     let requestID: RequestIDV5
     /// The distances as received. There may be duplicates, and values above 256.
     let distances: [Int]
-
-    init(_ peer: PeerV5, _ requestID: RequestIDV5, _ distances: [Int]) {
-        self.peer = peer
-        self.requestID = requestID
-        self.distances = distances
-    }
 }
 
 /// A TALKREQ from a peer: an application protocol's request over discv5.
@@ -22,13 +16,6 @@ package struct TalkRequestV5: Sendable, Hashable {
     package let protocolID: [UInt8]
     /// The request.
     package let message: [UInt8]
-
-    init(_ peer: PeerV5, _ requestID: RequestIDV5, protocolID: [UInt8], message: [UInt8]) {
-        self.peer = peer
-        self.requestID = requestID
-        self.protocolID = protocolID
-        self.message = message
-    }
 
     /// The node that has sent the request.
     package var sender: NodeID { peer.id }

@@ -15,13 +15,12 @@ struct LocalNode: Sendable {
 
     /// - Throws: as `NodeRecordDraft.signed`, if the entries are invalid or too large.
     init(
-        key: PrivateKey, endpoint: LocalEndpoint, entries: [(key: String, value: [UInt8])], previousSeq: UInt64?,
-        now: Instant
+        key: PrivateKey, endpoint: LocalEndpoint, entries: [(key: String, value: [UInt8])], now: Instant
     ) throws(NodeRecordError) {
         var draft = NodeRecordDraft()
         for (key, value) in entries { draft.set(key, rlp: value) }
         endpoint.write(to: &draft)
-        signed = try LocalNodeRecord(key: key, draft: draft, previousSeq: previousSeq, now: now)
+        signed = try LocalNodeRecord(key: key, draft: draft, now: now)
         self.endpoint = endpoint
     }
 

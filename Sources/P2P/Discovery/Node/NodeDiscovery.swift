@@ -55,7 +55,6 @@ package struct NodeDiscovery: Sendable {
     ///     default is both families if `ip` is nil, and otherwise none.
     ///   - tcpPort: 0 for a node that doesn't listen.
     ///   - entries: further pairs of the record, as key and raw RLP item, such as `eth` with its fork id.
-    ///   - previousSeq: the sequence number of the last record signed with this key, if known.
     ///   - bootnodes: the nodes to start from. While the table is sparse, unresponsive ones are pinged periodically.
     ///   - excluded: nodes that never enter the table, and so are never relayed to others.
     ///   - sealV4: signs and verifies discv4 packets. Only simulations replace the standard signature.
@@ -63,14 +62,14 @@ package struct NodeDiscovery: Sendable {
     package init(
         key: PrivateKey, versions: DiscoveryVersions = .v4, ip: IPAddress?, ip6: IPAddress? = nil,
         learning learned: AddressFamilies? = nil, udpPort: UInt16, tcpPort: UInt16,
-        entries: [(key: String, value: [UInt8])] = [], previousSeq: UInt64? = nil, bootnodes: [NodeContact],
+        entries: [(key: String, value: [UInt8])] = [], bootnodes: [NodeContact],
         excluded: Set<NodeID> = [], timeoutScale: Int = 1, sealV4: any PacketSealV4 = SignatureSealV4(),
         random: NodeRandom, now: Instant
     ) throws(NodeRecordError) {
         let endpoint = LocalEndpoint(
             addresses: [ip, ip6].compactMap(\.self), learning: learned ?? (ip == nil ? .all : []), udpPort: udpPort,
             tcpPort: tcpPort)
-        local = try LocalNode(key: key, endpoint: endpoint, entries: entries, previousSeq: previousSeq, now: now)
+        local = try LocalNode(key: key, endpoint: endpoint, entries: entries, now: now)
         table = KademliaTable(localID: local.id)
         table.excluded = excluded
         lookups = Lookups(bootnodes: bootnodes, localID: local.id, now: now)
@@ -144,16 +143,6 @@ package struct NodeDiscovery: Sendable {
     /// - Throws: as `NodeRecordDraft.signed`; the record is then unchanged.
     package mutating func setEntry(_ key: String, rlp: [UInt8]?) throws(NodeRecordError) {
         try local.setEntry(key, rlp: rlp)
-    }
-
-    /// Sets the advertised endpoint (`--nat extip`); without an address it is learned from peers.
-    ///
-    /// - Throws: as `NodeRecordDraft.signed`; the endpoint is then unchanged.
-    package mutating func setEndpoint(ip: IPAddress?, udpPort: UInt16, tcpPort: UInt16) throws(NodeRecordError) {
-        try local.setEndpoint(
-            LocalEndpoint(
-                addresses: [ip].compactMap(\.self), learning: ip == nil ? .all : [], udpPort: udpPort, tcpPort: tcpPort)
-        )
     }
 
     /// Handles a datagram. Returns false if it isn't a packet of discovery, so that another protocol on the same socket

@@ -43,7 +43,8 @@ package struct NodeSurvey: Sendable {
 
     private let version: DiscoveryVersion
     private let isCrawling: Bool
-    private let maxAttempts: Int
+    /// The number of pings after which a node counts as silent. It is low in a crawl, which meets many dead nodes.
+    private var maxAttempts: Int { isCrawling ? 2 : 10 }
     private var local: LocalNode
     private var sides: DiscoverySides
     private var limiter: IngressLimiter
@@ -61,20 +62,16 @@ package struct NodeSurvey: Sendable {
 
     /// A survey in one version of the protocol.
     ///
-    /// - Parameters:
-    ///   - isCrawling: whether the nodes that a visited node relays are visited too.
-    ///   - maxAttempts: the number of pings after which a node counts as silent; nil for 2 in a crawl, which meets many
-    ///     dead nodes, and otherwise 10.
+    /// - Parameter isCrawling: whether the nodes that a visited node relays are visited too.
     package init(
         key: PrivateKey, version: DiscoveryVersion, udpPort: UInt16, reachable: AddressFamilies = .all,
-        isCrawling: Bool = false, maxAttempts: Int? = nil, random: NodeRandom, now: Instant
+        isCrawling: Bool = false, random: NodeRandom, now: Instant
     ) throws(NodeRecordError) {
         self.version = version
         self.isCrawling = isCrawling
-        self.maxAttempts = maxAttempts ?? (isCrawling ? 2 : 10)
         // The record has no address, so that other nodes don't try to contact the survey.
         let endpoint = LocalEndpoint(addresses: [], learning: [], udpPort: udpPort, tcpPort: 0)
-        local = try LocalNode(key: key, endpoint: endpoint, entries: [], previousSeq: nil, now: now)
+        local = try LocalNode(key: key, endpoint: endpoint, entries: [], now: now)
         local.reachable = reachable
         var random = random
         sides = DiscoverySides(

@@ -158,7 +158,3 @@ extension PacketV5.Authdata {
         }
     }
 }
-
-extension FixedWidthInteger where Self: UnsignedInteger {
-    fileprivate var bigEndianBytes: [UInt8] { withUnsafeBytes(of: bigEndian) { Array($0) } }
-}

@@ -19,8 +19,8 @@ struct PeerArchive: Sendable {
     let store: any KeyValueStore
     /// The time until the next write. It doubles each time, up to `maxInterval`. It is short at first, so that a
     /// node that fails soon after its start still knows its peers after a restart.
-    private var interval: Duration
-    private let maxInterval: Duration
+    private var interval: Duration = .seconds(5)
+    private let maxInterval: Duration = .seconds(60)
     /// The records on disk, once the running write is done. An empty value marks a record whose update or deletion is
     /// unconfirmed.
     private var written: [[UInt8]: [UInt8]] = [:]
@@ -31,13 +31,8 @@ struct PeerArchive: Sendable {
     /// The records at shutdown, while they wait for a running write.
     var lastRecords: [PeerRecord]?
 
-    init(
-        _ store: any KeyValueStore, interval: Duration = .seconds(5), maxInterval: Duration = .seconds(60),
-        now: Instant
-    ) {
+    init(_ store: any KeyValueStore, now: Instant) {
         self.store = store
-        self.interval = interval
-        self.maxInterval = max(interval, maxInterval)
         nextWrite = now + interval
     }
 

@@ -108,7 +108,3 @@ final class UDPClient {
         (try? UDPClient(.v6, host: "2001:db8::1", port: 9).local).flatMap { $0.isLAN || $0.isUnspecified ? nil : $0 }
     }
 }
-
-extension FixedWidthInteger {
-    var bigEndianBytes: [UInt8] { withUnsafeBytes(of: bigEndian) { Array($0) } }
-}

@@ -30,8 +30,8 @@ package final class HTTPFetcher: Sendable {
     package func stop() { session.stop() }
 
     /// Returns a body of at most `maxBytes`.
-    package func get(_ url: String, range: Range<UInt64>? = nil, maxBytes: Int) async throws(Failure) -> [UInt8] {
-        try await wait { fetch(FetchRequest(url: url, range: range, maxBytes: maxBytes), completion: $0) }.get()
+    package func get(_ url: String, maxBytes: Int) async throws(Failure) -> [UInt8] {
+        try await wait { fetch(FetchRequest(url: url, range: nil, maxBytes: maxBytes), completion: $0) }.get()
     }
 
     /// Sends a POST request, and returns a response body of at most `maxBytes`, whatever the status is.

@@ -79,18 +79,4 @@ public struct TransportContext: Sendable {
     package var admitsBrowsers: Bool = true
     /// Whether the admission policy allows an address. The node checks streams itself; a transport checks its other traffic.
     package var allows: @Sendable (IPAddress) -> Bool = { _ in true }
-
-    package init(
-        eventLoop: any EventLoop, group: any EventLoopGroup, bindAddress: IPAddress, dialTimeout: Duration,
-        logger: Logger, accept: @escaping @Sendable (TransportStream) -> Void,
-        advertise: @escaping @Sendable ([String: [UInt8]?]) -> Void
-    ) {
-        self.eventLoop = eventLoop
-        self.group = group
-        self.bindAddress = bindAddress
-        self.dialTimeout = dialTimeout
-        self.logger = logger
-        self.accept = accept
-        self.advertise = advertise
-    }
 }

@@ -1,12 +1,9 @@
 import DequeModule
-package import StarlingDevP2P
+import StarlingDevP2P
 import StarlingSansIO
 
 // Peer scores.
 extension TopicMesh {
-    /// The score of a peer: the points for first deliveries, minus penalties. 0 for an unknown peer.
-    package func score(of peer: ConnectionID) -> Double { slots[peer].map { score($0) } ?? 0 }
-
     func score(_ slot: Int) -> Double {
         var earned = 0.0
         var owed = limits.penaltyWeight * peers[slot].penalty.squaredAbove(limits.penaltyTolerance)

@@ -1,6 +1,7 @@
 import StarlingDevP2P
 import StarlingSansIO
-import StarlingTopics
+
+@testable import StarlingTopics
 
 /// One node's mesh with a clock, its peers being numbers. Topic 0 is open.
 struct MeshRounds {
@@ -95,4 +96,9 @@ struct MeshRounds {
     }
 
     var neighbours: [Int] { mesh.neighbours(in: 0).map { Int($0.rawValue) }.sorted() }
+}
+
+extension TopicMesh {
+    /// The score of a peer: the points for first deliveries, minus penalties. 0 for an unknown peer.
+    func score(of peer: ConnectionID) -> Double { slots[peer].map { score($0) } ?? 0 }
 }

@@ -5,7 +5,6 @@ import StarlingExecution
 import StarlingGenesis
 import StarlingJSONRPC
 import StarlingKeyValue
-import StarlingNodeCore
 import StarlingNodeRPC
 import StarlingNodeRecord
 import StarlingPeerBook
@@ -18,6 +17,7 @@ import StarlingTestVectors
 import Testing
 
 @testable import StarlingEthNode
+@testable import StarlingNodeCore
 
 /// A node with the test chain of ethereum/execution-apis, which its own EVM has executed from the first block on: from Frontier to Amsterdam,
 /// with proof of work at its beginning.

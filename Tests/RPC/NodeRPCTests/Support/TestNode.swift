@@ -5,7 +5,6 @@ import StarlingEthCrypto
 import StarlingExecution
 import StarlingGenesis
 import StarlingKeyValue
-import StarlingNodeCore
 import StarlingNodeRPC
 import StarlingNodeRecord
 import StarlingPeerBook
@@ -21,6 +20,7 @@ import Testing
 @testable import StarlingEthNode
 @testable import StarlingGossip
 @testable import StarlingJSONRPC
+@testable import StarlingNodeCore
 
 /// A node without a network: a real chain, executor and pool, sealed by hand.
 final class TestNode: NodeAccess {
