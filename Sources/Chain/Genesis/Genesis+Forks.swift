@@ -1,6 +1,5 @@
 package import StarlingBlocks
 import StarlingExecution
-import StarlingPrimitives
 
 // The forks that are active at the genesis of a new chain.
 extension Fork {

@@ -1,5 +1,4 @@
 import Dispatch
-import StarlingKeyValue
 import Synchronization
 
 /// Measures the time lost in write stalls. RocksDB slows or stops all writes while flushes or compactions lag behind.

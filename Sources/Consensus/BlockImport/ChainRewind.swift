@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingKeyValue
-import StarlingPrimitives
 package import StarlingStorage
 
 /// Deletes the blocks after a canonical one, including finalized blocks and side branches. The node must be stopped.

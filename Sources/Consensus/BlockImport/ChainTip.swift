@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingConsensusAPI
-import StarlingExecution
 import StarlingKeyValue
 package import StarlingStorage
 

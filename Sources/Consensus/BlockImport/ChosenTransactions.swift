@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingConsensusAPI
 import StarlingExecution
-import StarlingPrimitives
 
 /// The transactions that an engine has chosen for a block (`BlockDraft.transactions`).
 struct ChosenTransactions {

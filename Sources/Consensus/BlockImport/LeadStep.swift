@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingStorage
 
 /// A move of the state tables to the parent of a payload, ahead of the chain (`StateLead`).

@@ -1,7 +1,6 @@
 package import StarlingBlocks
 package import StarlingConsensusAPI
 package import StarlingExecution
-import StarlingStorage
 
 /// How far a call of `ChainImporter.advanceState` has moved the state.
 package struct StateAdvance: Sendable {

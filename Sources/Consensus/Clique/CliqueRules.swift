@@ -2,7 +2,6 @@ public import StarlingBlocks
 public import StarlingConsensusAPI
 import StarlingEthCrypto
 public import StarlingPrimitives
-import StarlingSansIO
 public import StarlingStorage
 
 /// Proof of authority by EIP-225, compatible with go-ethereum and Besu. A list of signers takes turns, each signer

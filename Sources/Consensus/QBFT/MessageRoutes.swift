@@ -1,4 +1,3 @@
-import StarlingBlocks
 import StarlingConsensusAPI
 import StarlingDevP2P
 import StarlingEthCrypto

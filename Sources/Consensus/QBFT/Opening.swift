@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingConsensusAPI
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 

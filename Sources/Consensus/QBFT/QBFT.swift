@@ -2,7 +2,6 @@ public import StarlingBlocks
 public import StarlingConsensusAPI
 public import StarlingDevP2P
 public import StarlingEthCrypto
-import StarlingKeyValue
 public import StarlingPrimitives
 import StarlingRLP
 import StarlingSansIO

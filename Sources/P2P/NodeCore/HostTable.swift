@@ -2,7 +2,6 @@ import DequeModule
 import StarlingAdmission
 import StarlingDevP2P
 import StarlingNAT
-import StarlingSansIO
 import StarlingTopics
 
 /// Identifies one of a node's hosts. The cases are in the order of their capabilities.

@@ -2,13 +2,8 @@ import DequeModule
 import StarlingAdmission
 import StarlingDevP2P
 import StarlingDiscovery
-import StarlingEthCrypto
 import StarlingNAT
-import StarlingNodeRecord
 import StarlingPeerBook
-import StarlingPrimitives
-import StarlingSansIO
-import StarlingTopics
 
 // Calls the hosts of capabilities, and performs their effects.
 extension NodeCore {

@@ -1,4 +1,3 @@
-import StarlingAdmission
 import StarlingDevP2P
 import StarlingDiscovery
 import StarlingEthCrypto
@@ -6,7 +5,6 @@ import StarlingNAT
 import StarlingNodeRecord
 import StarlingPeerBook
 import StarlingPrimitives
-import StarlingSansIO
 
 // The connection lifecycle: TCP, RLPx handshake, Hello, session, close.
 extension NodeCore {

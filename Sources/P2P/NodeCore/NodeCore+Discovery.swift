@@ -4,7 +4,6 @@ import StarlingNAT
 package import StarlingNodeRecord
 import StarlingPeerBook
 package import StarlingPrimitives
-import StarlingSansIO
 
 extension NodeCore {
     /// The addresses at which a node may accept connections. They may be outdated or false.

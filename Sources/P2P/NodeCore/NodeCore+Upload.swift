@@ -1,5 +1,4 @@
 import StarlingDevP2P
-import StarlingSansIO
 
 // Sends messages and runs serving jobs within the upload limits.
 extension NodeCore {

@@ -2,7 +2,6 @@ import DequeModule
 import StarlingAdmission
 public import StarlingDevP2P
 package import StarlingDiscovery
-import StarlingEthCrypto
 public import StarlingKeyValue
 import StarlingNAT
 import StarlingNodeLists

@@ -1,6 +1,5 @@
 package import StarlingEthCrypto
 package import StarlingPrimitives
-import StarlingRLP
 package import StarlingSansIO
 
 /// The key exchange at the start of an RLPx connection, for one end of it (rlpx.md, "Initial Handshake").

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingPrimitives
 
 /// Executes one message. Call frames are on the heap, so call depth uses no native stack.
 final class Interpreter {

@@ -1,5 +1,3 @@
-import StarlingPrimitives
-
 // Tracer callbacks.
 extension Interpreter {
     /// Reports the cost of the previous opcode, and the opcode that is about to run.

@@ -1,7 +1,6 @@
 public import StarlingBlocks
 import StarlingKeyValue
 public import StarlingPrimitives
-import StarlingStorage
 
 /// An executor that runs contracts: an EVM, in this process or another one.
 ///

@@ -1,7 +1,6 @@
 package import StarlingBlocks
 import StarlingEVM
 import StarlingEthCrypto
-import StarlingKeyValue
 public import StarlingPrimitives
 import StarlingRLP
 public import StarlingStorage

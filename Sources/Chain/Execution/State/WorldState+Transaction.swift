@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingPrimitives
 
 extension WorldState {
     /// A point in a transaction to which it can be rolled back.

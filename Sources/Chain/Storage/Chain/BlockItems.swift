@@ -1,6 +1,5 @@
 package import StarlingBlocks
 package import StarlingKeyValue
-import StarlingPrimitives
 import StarlingRLP
 
 /// Reads one transaction or receipt of a block. The items before it are skipped by their RLP headers, without decoding or hashing.

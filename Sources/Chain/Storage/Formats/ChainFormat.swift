@@ -1,5 +1,4 @@
 package import StarlingKeyValue
-import StarlingPrimitives
 import StarlingRLP
 
 /// The format of a database, as recorded in its metadata.

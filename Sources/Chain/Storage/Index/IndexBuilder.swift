@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingKeyValue
-import StarlingPrimitives
 
 /// The records from which an index is derived.
 protocol IndexSource {

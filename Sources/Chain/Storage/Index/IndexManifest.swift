@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingRLP
 
 /// The segments of an index. It is written in the same batch as their pages, so a crash leaves the index consistent.

@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingKeyValue
-import StarlingPrimitives
 
 /// The sorted postings of consecutive blocks. Its pages never change, and it is valid while its last block is canonical.
 ///

@@ -1,4 +1,3 @@
-import StarlingBlocks
 package import StarlingKeyValue
 import StarlingPrimitives
 

@@ -1,6 +1,5 @@
 package import StarlingBlocks
 package import StarlingKeyValue
-import StarlingPrimitives
 
 /// The executed blocks by which the state tables are ahead of the canonical chain.
 ///

@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingKeyValue
 import StarlingPrimitives
-import StarlingRLP
 
 /// The path from the state head to a *target* block: the blocks whose history diffs lead to the target's state.
 struct StatePath: Sendable {

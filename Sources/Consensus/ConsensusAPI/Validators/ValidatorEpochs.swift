@@ -1,7 +1,6 @@
 public import StarlingBlocks
 import StarlingEthCrypto
 import StarlingExecution
-import StarlingKeyValue
 public import StarlingPrimitives
 public import StarlingRLP
 public import StarlingStorage

@@ -1,5 +1,4 @@
 public import StarlingDevP2P
-import StarlingEthCrypto
 public import StarlingPrimitives
 
 /// Counts votes of one kind by their weights.

@@ -2,7 +2,6 @@ import StarlingBlocks
 import StarlingConsensusAPI
 package import StarlingDevP2P
 import StarlingEthCrypto
-import StarlingKeyValue
 import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage

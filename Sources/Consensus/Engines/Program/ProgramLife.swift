@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingConsensusAPI
 import StarlingExecution
 import StarlingPrimitives
 import StarlingSansIO

@@ -1,8 +1,6 @@
 import StarlingBlockImport
 import StarlingBlocks
-import StarlingConsensusAPI
 import StarlingEthCrypto
-import StarlingPrimitives
 import StarlingRLP
 
 /// A verified message between the consensus plugins of validators.

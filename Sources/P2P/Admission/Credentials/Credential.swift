@@ -1,4 +1,3 @@
-import StarlingPrimitives
 import StarlingRLP
 
 /// A node's proof that it may join a permissioned network. A node presents it at the start of each session.

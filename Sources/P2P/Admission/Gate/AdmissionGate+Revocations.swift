@@ -2,7 +2,6 @@ import StarlingDevP2P
 import StarlingEthCrypto
 import StarlingKeyValue
 import StarlingPrimitives
-import StarlingRLP
 import StarlingSansIO
 
 /// A node's revocations, and how many of them are on disk.

@@ -1,5 +1,4 @@
 import StarlingPrimitives
-import StarlingSansIO
 
 /// The credentials with which nodes have recently passed the policy, whether or not they got a slot.
 ///

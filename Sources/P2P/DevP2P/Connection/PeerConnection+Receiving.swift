@@ -1,4 +1,3 @@
-import StarlingPrimitives
 import StarlingRLP
 import StarlingRLPx
 package import StarlingSansIO

@@ -1,5 +1,4 @@
 import StarlingNodeRecord
-import StarlingPrimitives
 
 extension KademliaTable {
     /// Returns the table's contact for the node, which may include its record, if the endpoints match; otherwise

@@ -1,5 +1,3 @@
-import StarlingPrimitives
-
 /// The sessions with peers. The least recently used ones are evicted; an evicted session costs one handshake.
 ///
 /// It holds at most 2,048 sessions of less than 1 KB each. One address may have at most 16, so that a host with many

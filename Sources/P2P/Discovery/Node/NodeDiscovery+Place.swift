@@ -1,5 +1,4 @@
 package import StarlingNodeRecord
-import StarlingPrimitives
 package import StarlingSansIO
 
 // Network changes, NAT traversal and the advertised endpoint.

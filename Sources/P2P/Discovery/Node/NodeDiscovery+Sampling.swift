@@ -1,4 +1,3 @@
-import StarlingEthCrypto
 import StarlingNodeRecord
 import StarlingPrimitives
 import StarlingSansIO

@@ -4,7 +4,6 @@ import StarlingEthCrypto
 package import StarlingNodeRecord
 import StarlingPeerBook
 import StarlingPrimitives
-import StarlingSansIO
 
 // Nodes that are configured by host name. The driver resolves the names, and the results update their addresses.
 extension NodeCore {

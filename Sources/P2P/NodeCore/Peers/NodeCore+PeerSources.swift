@@ -6,7 +6,6 @@ import StarlingNodeLists
 import StarlingNodeRecord
 import StarlingPeerBook
 import StarlingPrimitives
-import StarlingSansIO
 
 // Unverified peer addresses: from peer exchange, DNS node lists and the local network.
 extension NodeCore {

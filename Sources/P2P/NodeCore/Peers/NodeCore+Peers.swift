@@ -3,7 +3,6 @@ import StarlingEthCrypto
 import StarlingNodeRecord
 import StarlingPeerBook
 package import StarlingPrimitives
-import StarlingSansIO
 import StarlingTopics
 
 // Peer persistence across restarts, and the message filter for ignored peers.

@@ -4,7 +4,6 @@ package import StarlingDiscovery
 import StarlingNodeRecord
 package import StarlingPeerBook
 package import StarlingPrimitives
-import StarlingSansIO
 
 /// Everything that a node knows about another one, for the operator.
 package struct PeerReport: Sendable {

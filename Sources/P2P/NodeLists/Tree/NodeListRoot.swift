@@ -1,6 +1,5 @@
 import StarlingEthCrypto
 import StarlingNodeRecord
-import StarlingPrimitives
 
 /// The signed root of a node list (EIP-1459).
 package struct NodeListRoot: Hashable, Sendable {

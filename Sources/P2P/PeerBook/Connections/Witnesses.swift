@@ -1,4 +1,3 @@
-import StarlingNodeRecord
 import StarlingPrimitives
 
 /// The nodes that have refused a dial as a duplicate while this node had no other connection to them. Until they accept it,

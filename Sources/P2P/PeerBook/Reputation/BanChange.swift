@@ -1,6 +1,5 @@
 import StarlingAdmission
 import StarlingDevP2P
-import StarlingNodeRecord
 import StarlingPrimitives
 package import StarlingSansIO
 

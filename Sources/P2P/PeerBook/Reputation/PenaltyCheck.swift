@@ -1,6 +1,4 @@
 import StarlingDevP2P
-import StarlingPrimitives
-import StarlingSansIO
 
 /// Records the penalties that honest nodes impose on each other, of which there must be none.
 package struct PenaltyCheck: Sendable {

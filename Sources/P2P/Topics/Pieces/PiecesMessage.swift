@@ -1,5 +1,4 @@
 package import StarlingDevP2P
-import StarlingPrimitives
 package import StarlingRLP
 
 /// The messages of `st.piece/1` (docs/specs/pieces-1.md).

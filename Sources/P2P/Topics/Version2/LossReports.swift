@@ -1,6 +1,5 @@
 import DequeModule
 import StarlingDevP2P
-import StarlingPrimitives
 import StarlingSansIO
 
 /// The messages that this node can't deliver to one neighbour, and has yet to report.
