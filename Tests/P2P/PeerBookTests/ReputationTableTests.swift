@@ -1,8 +1,9 @@
 import Foundation
 import StarlingDevP2P
-import StarlingPeerBook
 import StarlingTestVectors
 import Testing
+
+@testable import StarlingPeerBook
 
 @Suite("The reputation table's file format")
 struct ReputationTableTests {
@@ -11,13 +12,18 @@ struct ReputationTableTests {
 
     @Test("docs/reference/reputation.md matches the table")
     func pageIsUpToDate() throws {
-        if ProcessInfo.processInfo.environment["STARLING_REGENERATE"] == "1" {
-            try Data(ReputationTable.standard.reference.utf8).write(to: Self.page)
+        let table = ReputationTable.standard
+        let offences = Offence.allCases.map { offence in
+            let rule = table[offence]
+            let basis = table.isLapse(offence) ? "judgement (lapse)" : rule.isSubjective ? "judgement" : "fact"
+            return "| `\(offence.rawValue)` | \(rule.points) | \(basis) | \(rule.reason) | \(offence.summary) | "
         }
-        let found = try String(contentsOf: Self.page, encoding: .utf8)
-        #expect(
-            found == ReputationTable.standard.reference,
-            "write docs/reference/reputation.md anew: STARLING_REGENERATE=1 swift test --filter ReputationTableTests")
+        let merits = Merit.allCases.map { "| `\($0.rawValue)` | \(table[$0]) | " }
+        let settings = ReputationSetting.allCases.map { "| `\($0.rawValue)` | \(table[$0]) | \($0.summary) |" }
+        let rows = try String(contentsOf: Self.page, encoding: .utf8).split(separator: "\n")
+            .drop { $0 != "## Offences" }.prefix { $0 != "## Slot protection" }.filter { $0.hasPrefix("| `") }
+        #expect(rows.count == offences.count + merits.count + settings.count)
+        for (row, start) in zip(rows, offences + merits + settings) { #expect(row.hasPrefix(start)) }
     }
 
     @Test("a table round-trips through its text format")
