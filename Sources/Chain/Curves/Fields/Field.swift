@@ -17,7 +17,6 @@ extension Field {
     package var doubled: Self { self + self }
     package static prefix func - (a: Self) -> Self { .zero - a }
     package static func += (a: inout Self, b: Self) { a = a + b }
-    package static func -= (a: inout Self, b: Self) { a = a - b }
     package static func *= (a: inout Self, b: Self) { a = a * b }
 
     /// Exponentiation with 4-bit windows. The exponent's limbs are least significant first.

@@ -4,8 +4,6 @@ package protocol PrimeField: Field, ExpressibleByIntegerLiteral where IntegerLit
     static var modulus: [UInt64] { get }
     /// Creates an element from an integer below the modulus, with as many limbs as the modulus.
     init(belowModulus limbs: [UInt64])
-    /// The element as an integer below the modulus, in limbs.
-    var number: [UInt64] { get }
     /// Reads `byteCount` big-endian bytes; nil if the integer isn't below the modulus.
     init?(reading bytes: UnsafePointer<UInt8>)
     func write(to bytes: UnsafeMutablePointer<UInt8>)

@@ -16,10 +16,6 @@ extension BN254 {
         package init(belowModulus n: [UInt64]) {
             limbs = starling_bn254_from_number(starling_bn254(limbs: (n[0], n[1], n[2], n[3])))
         }
-        package var number: [UInt64] {
-            let n = starling_bn254_to_number(limbs).limbs
-            return [n.0, n.1, n.2, n.3]
-        }
 
         package static func == (a: Base, b: Base) -> Bool { starling_bn254_is_equal(a.limbs, b.limbs) }
         package static func + (a: Base, b: Base) -> Base { Base(limbs: starling_bn254_add(a.limbs, b.limbs)) }

@@ -35,13 +35,6 @@ extension Journal {
         try interruptible { () throws(Stop) in try setCode(code, index) }
     }
 
-    package func setSlot(_ slot: UInt256, of address: Address, to value: UInt256) throws(Interruption) {
-        let index = accountIndex(of: address)
-        let found = slotIndex(slot, index)
-        _ = try interruptible { () throws(Stop) in try loadSlot(found) }
-        setSlot(found, to: value)
-    }
-
     /// Makes an account, or a slot, warm (EIP-2929).
     ///
     /// - Returns: whether it was cold.
