@@ -467,7 +467,7 @@ let benchmarks: [Target] = [
     .target(
         name: "CBench", dependencies: dependencies("CKeccak CLibCrypto CSecp256k1 CSnappy"),
         path: "Tools/Benchmarks/Sources/CBench"),
-    tool("bench", path: "Tools/Benchmarks/Sources/bench", "CBench NodeRPC RocksStore QUIC"),
+    tool("bench", path: "Tools/Benchmarks/Sources/bench", "CBench NodeRPC RocksStore QUIC TestTries TestChains"),
 ]
 
 /// The directories of Tests match those of Sources.
@@ -476,11 +476,12 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         fixtures("TestIO"),
         fixtures("TestKernel", "NodeCore"),
         fixtures("TestVectors", "JSONText TestIO"),
+        fixtures("TestTries", "Trie"),
         fixtures("TestChains", "Engines"),
         fixtures("EthereumTests", "Engines TestVectors"),
         fixtures(
             "FuzzTargets",
-            "Messaging CapabilityPlugins EthNode HTTP QUIC History TestIO NIOEmbedded"),
+            "Messaging CapabilityPlugins EthNode HTTP QUIC History TestIO TestTries TestChains NIOEmbedded"),
     ],
     "Core": [
         tests("EthCryptoTests", "EthCrypto TestVectors"),
@@ -512,9 +513,9 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("CurvesTests", "Curves CFields"),
         tests("EVMTests", "EVM"),
         tests("ExecutionTests", "EthereumTests"),
-        tests("GenesisTests", "Engines Genesis TestVectors"),
-        tests("StorageTests", "SansIO Storage"),
-        tests("TrieTests", "SansIO Trie TestVectors"),
+        tests("GenesisTests", "Genesis TestChains TestVectors"),
+        tests("StorageTests", "SansIO Storage TestTries"),
+        tests("TrieTests", "SansIO TestTries TestVectors"),
     ],
     "Consensus": [
         tests("ChainImportTests", "Engines Genesis TestVectors"),
@@ -529,10 +530,10 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("FuzzReplayTests", "FuzzTargets TestVectors"),
         tests("GossipTests", "Gossip"),
         tests("SigningTests", "EthRuntime TestIO"),
-        tests("SyncTests", "Sync TestChains"),
+        tests("SyncTests", "Sync TestTries TestChains"),
     ],
     "RPC": [
-        tests("NodeRPCTests", "Genesis NodeRPC TestChains TestVectors")
+        tests("NodeRPCTests", "Genesis NodeRPC TestTries TestChains TestVectors")
     ],
     "Extensions": [
         tests("ArchivesTests", "SansIO Archives TestIO"),

@@ -21,7 +21,6 @@ STANDARD_WITNESSES = {
 
 # Declarations that only tests use, with the reason. Don't add entries.
 TEST_ONLY = {
-    "EthNode.servedRange": "the range advertised to peers; production code reads it from the node's components",
     "PeerBook.pendingSessionCount": "operators see only established peers",
 }
 

@@ -74,14 +74,4 @@ package struct ExpectedGenesis: Hashable, Sendable {
         let stateRoot: String
         let forkIDs: [Entry]
     }
-
-    /// The content of the file, as JSON.
-    package var json: String {
-        let entries = forkIDs.map { entry in
-            "    {\"number\": \(entry.number), \"time\": \(entry.time), "
-                + "\"hash\": \"0x\(ForkID(hash: entry.forkID.hash, next: 0))\", \"next\": \(entry.forkID.next)}"
-        }
-        return "{\n  \"hash\": \"\(hash)\",\n  \"stateRoot\": \"\(stateRoot)\",\n  \"forkIDs\": [\n"
-            + entries.joined(separator: ",\n") + "\n  ]\n}\n"
-    }
 }

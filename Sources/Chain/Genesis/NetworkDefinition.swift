@@ -40,16 +40,6 @@ package struct NetworkDefinition: Hashable, Sendable {
     /// The genesis as go-ethereum's genesis.json.
     package var genesisJSON: String { GenesisFile.json(genesis) }
 
-    /// Compares the genesis block and the fork ids with `expected`, if there is one.
-    ///
-    /// - Throws: `mismatch` if they differ: the files of the network don't belong together.
-    package func check(_ block: Block) throws(NetworkError) {
-        guard let expected, expected != ExpectedGenesis(genesis: genesis, stateRoot: block.header.stateRoot) else {
-            return
-        }
-        throw .mismatch(network: name, expected: expected.hash, found: block.hash)
-    }
-
     /// Loads a network by name or path.
     ///
     /// The name `devnet` is built in. Any other name, such as `mainnet`, is looked up as a subdirectory of

@@ -1,5 +1,3 @@
-package import StarlingPrimitives
-
 /// Why a network can't be used; `description` is one sentence for the user who named it.
 package enum NetworkError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The name is neither a known network nor a file; `searched` lists the directories in which it was looked up.
@@ -8,8 +6,6 @@ package enum NetworkError: Error, Hashable, Sendable, CustomStringConvertible {
     case genesis(GenesisFileError)
     /// A line of `bootnodes.txt` that is neither a node nor a node list; lines count from 1.
     case bootnode(file: String, line: Int)
-    /// The genesis block or its fork ids aren't those of `expected.json`.
-    case mismatch(network: String, expected: Hash32, found: Hash32)
     /// A value of `expected.json` is missing or malformed.
     case expectation(file: String, key: String)
 
@@ -22,9 +18,6 @@ package enum NetworkError: Error, Hashable, Sendable, CustomStringConvertible {
         case .genesis(let error): error.description
         case .bootnode(let file, let line):
             "\(file): line \(line) is not an enode URL, a node record (enr:) with an address, or a node list (enrtree:)."
-        case .mismatch(let network, let expected, let found):
-            "\(network): genesis.json doesn't match expected.json: "
-                + "the genesis hash (\(found), expected \(expected)) or the fork ids differ."
         case .expectation(let file, let key): "\(file): \(key) is missing or invalid."
         }
     }

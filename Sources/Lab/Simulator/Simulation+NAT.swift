@@ -1,15 +1,12 @@
 import StarlingNAT
 import StarlingPrimitives
 import StarlingSansIO
-package import StarlingVirtualNetwork
+import StarlingVirtualNetwork
 
 // NAT port mapping and NAT traversal.
 extension Simulation {
     /// The external port that a symmetric NAT uses for destination node 0. Later nodes get consecutive ports.
     private static let firstMappedPort = 32_768
-
-    /// Puts a node behind a NAT; nil removes the NAT.
-    package func setNAT(_ kind: NATKind?, of node: SimulatedNode) { network.setNAT(kind, of: node.index) }
 
     /// Returns the node at an endpoint. `isAimed` is false if the node's symmetric NAT maps another port for this
     /// sender.

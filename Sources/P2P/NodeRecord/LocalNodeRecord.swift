@@ -19,9 +19,6 @@ package struct LocalNodeRecord: Sendable {
         record = try draft.signed(seq: clock, by: key)
     }
 
-    /// The record's sequence number.
-    package var seq: UInt64 { record.seq }
-
     /// Modifies the pairs, and returns whether a new record was signed. Setting a pair to its current value is not a
     /// change.
     ///

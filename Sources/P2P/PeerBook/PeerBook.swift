@@ -108,9 +108,6 @@ package struct PeerBook: Sendable {
         set { rotation.isSyncing = newValue }
     }
 
-    /// Whether the chain is stalled although peers announce blocks.
-    package var isHeldUp: Bool { rotation.isHeldUp }
-
     /// Sets whether the chain is stalled although peers announce blocks. While it is, other peers are tried regardless
     /// of the current ones' contributions. The announcing peers may be honest and busy, so at worst they lose their
     /// slots. Nil means that a consensus client delivers the blocks, so no peer is replaced for delivering none.

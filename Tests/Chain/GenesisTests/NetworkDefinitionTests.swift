@@ -110,13 +110,13 @@ import Testing
         let hash = try #require(network.expected?.hash)
         network.genesis.config.londonBlock = 7
         let block = try GenesisState.block(of: network.genesis)
-        #expect(throws: NetworkError.mismatch(network: "devnet", expected: hash, found: block.hash)) {
+        #expect(throws: Mismatch(network: "devnet", expected: hash, found: block.hash)) {
             try network.check(block)
         }
         // Forks count although they aren't in the block.
         network.genesis.config.londonBlock = 0
         network.genesis.config.arrowGlacierBlock = 5
-        #expect(throws: NetworkError.mismatch(network: "devnet", expected: hash, found: hash)) {
+        #expect(throws: Mismatch(network: "devnet", expected: hash, found: hash)) {
             try network.check(try GenesisState.block(of: network.genesis))
         }
         try NetworkDefinition.devnet(period: 9).check(block)
@@ -181,5 +181,24 @@ import Testing
                 try NetworkDefinition.named(folder.path)
             }
         }
+    }
+}
+
+/// The genesis block or its fork ids aren't those of `expected.json`.
+private struct Mismatch: Error, Equatable {
+    let network: String
+    let expected: Hash32
+    let found: Hash32
+}
+
+extension NetworkDefinition {
+    /// Compares the genesis block and the fork ids with `expected`, if there is one.
+    ///
+    /// - Throws: `Mismatch` if they differ: the files of the network don't belong together.
+    fileprivate func check(_ block: Block) throws(Mismatch) {
+        guard let expected, expected != ExpectedGenesis(genesis: genesis, stateRoot: block.header.stateRoot) else {
+            return
+        }
+        throw Mismatch(network: name, expected: expected.hash, found: block.hash)
     }
 }

@@ -33,3 +33,15 @@ struct RegenerateGenesis {
         }
     }
 }
+
+extension ExpectedGenesis {
+    /// The content of the file, as JSON.
+    fileprivate var json: String {
+        let entries = forkIDs.map { entry in
+            "    {\"number\": \(entry.number), \"time\": \(entry.time), "
+                + "\"hash\": \"0x\(ForkID(hash: entry.forkID.hash, next: 0))\", \"next\": \(entry.forkID.next)}"
+        }
+        return "{\n  \"hash\": \"\(hash)\",\n  \"stateRoot\": \"\(stateRoot)\",\n  \"forkIDs\": [\n"
+            + entries.joined(separator: ",\n") + "\n  ]\n}\n"
+    }
+}

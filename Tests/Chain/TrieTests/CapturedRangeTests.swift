@@ -1,6 +1,7 @@
 import StarlingBlocks
 import StarlingEthCrypto
 import StarlingPrimitives
+import StarlingTestTries
 import StarlingTestVectors
 import StarlingTrie
 import Testing

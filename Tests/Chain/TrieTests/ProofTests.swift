@@ -2,6 +2,7 @@ import StarlingBlocks
 import StarlingEthCrypto
 import StarlingPrimitives
 import StarlingRLP
+import StarlingTestTries
 import StarlingTestVectors
 import StarlingTrie
 import Testing

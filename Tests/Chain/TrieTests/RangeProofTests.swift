@@ -2,6 +2,7 @@ import StarlingBlocks
 import StarlingEthCrypto
 import StarlingPrimitives
 import StarlingSansIO
+import StarlingTestTries
 import StarlingTrie
 import Testing
 

@@ -105,7 +105,8 @@ enum StoredSamples {
         let nodes = [
             StateNode(owner: .zero, path: [], encoding: [1]), StateNode(owner: .zero, path: [9, 1], encoding: [2]),
         ]
-        _ = batch.stage(nodes, of: .zero, in: HashRange.all.split(into: 2)[1])
+        _ = batch.stage(
+            PackedEntries(nodes.map { ($0.path, $0.encoding) }), of: .zero, in: HashRange.all.split(into: 2)[1])
         batch.stage(newer: Account(nonce: 1), at: Samples.hashes[0])
         store.write(batch, durable: false)
     }

@@ -55,7 +55,7 @@ struct Wallet: Sendable {
 
     func candidate(_ transaction: Transaction, nonce: UInt64 = 0, balance: UInt256 = ether) -> PoolCandidate {
         PoolCandidate(
-            transaction: transaction, sender: address, account: PoolAccount(nonce: nonce, balance: balance))
+            PooledTransaction(transaction), sender: address, account: PoolAccount(nonce: nonce, balance: balance))
     }
 }
 

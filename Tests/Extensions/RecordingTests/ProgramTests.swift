@@ -40,7 +40,10 @@ final class ProgramTests: Sendable {
 
     /// Runs a signer until it has put a transaction from JSON-RPC into a block.
     private func seal(_ nonce: UInt64, _ options: [String], endingBy signal: Int32) async throws -> String {
-        let ports = try FreePorts.find(2)
+        var random: SystemRandomNumberGenerator = .init()
+        let ports: [UInt16] = try PortPlan(
+            nodes: 2, base: nil, rpcBase: nil, kept: nil, random: &random, probe: FreePorts.probe
+        ).p2p
         let place = [
             "--datadir", desk.folder, "--addr", "127.0.0.1", "--port", "\(ports[0])", "--http.port", "\(ports[1])",
         ]

@@ -61,7 +61,10 @@ struct LargeStateTests {
         try accountTable.finish()
         try slotTable.finish()
         var header = try #require(try chain.header(number: 0))
-        (header.parentHash, header.number, header.stateRoot) = (header.hash, 1, try #require(try chain.buildTries()))
+        var scan: StateScan = .init()
+        (header.parentHash, header.number, header.stateRoot) = (
+            header.hash, 1, try #require(try chain.buildTries(&scan, { _, _ in true }))
+        )
         batch = TestChain.batch(adding: header)
         batch.finishState(after: BlockID(number: 1, hash: header.hash), root: header.stateRoot)
         try chain.store.write(batch, durable: true)

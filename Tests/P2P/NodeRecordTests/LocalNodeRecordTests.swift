@@ -12,22 +12,22 @@ import Testing
 
     @Test func theFirstNumberIsTheTimeInMilliseconds() throws {
         let local = try LocalNodeRecord(key: key, draft: NodeRecordDraft(), now: start)
-        #expect(local.seq == 1_700_000_000_000)
+        #expect(local.record.seq == 1_700_000_000_000)
         #expect(local.record.publicKey == key.publicKey)
     }
 
     @Test func onlyAChangeMakesANewRecord() throws {
         var local = try LocalNodeRecord(key: key, draft: NodeRecordDraft(), now: start)
-        let first = local.seq
+        let first = local.record.seq
         let set = { (draft: inout NodeRecordDraft) in
             draft.setAddress(IPAddress("1.2.3.4"))
             draft.set("udp", integer: 30303)
         }
         #expect(try local.update(set))
-        #expect(local.seq == first + 1)
+        #expect(local.record.seq == first + 1)
         #expect(local.record.ip == IPAddress("1.2.3.4"))
         #expect(try !local.update(set))
-        #expect(local.seq == first + 1)
+        #expect(local.record.seq == first + 1)
         // There and back within one update is no change either.
         #expect(
             try !local.update { draft in
@@ -39,7 +39,7 @@ import Testing
         #expect(local.record.ip6 == IPAddress("2001:db8::1"))
         #expect(try local.update { $0.setAddress(nil) })
         #expect(local.record.endpoint == nil)
-        #expect(local.seq == first + 3)
+        #expect(local.record.seq == first + 3)
     }
 
     @Test func aChangeThatDoesNotFitChangesNothing() throws {

@@ -29,6 +29,8 @@ final class RecordingOwner: ConnectionOwner {
         state.withLock { $0.congestion.append(isCongested) }
     }
 
+    func connectionOpened(_ connection: ConnectionHandler) {}
+
     func connectionClosed(_ connection: ConnectionHandler) { state.withLock { $0.isClosed = true } }
 
     /// Deals with all batches so far.

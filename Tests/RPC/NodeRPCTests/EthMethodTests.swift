@@ -8,6 +8,7 @@ import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 import StarlingTestChains
+import StarlingTestTries
 import StarlingTestVectors
 import StarlingTrie
 import Testing

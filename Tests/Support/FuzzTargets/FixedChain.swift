@@ -8,6 +8,7 @@ import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 import StarlingSync
+import StarlingTestChains
 
 /// A Clique chain of a few blocks with a branch, sealed by the peers: what honest messages are made of.
 struct FixedChain: Sendable {

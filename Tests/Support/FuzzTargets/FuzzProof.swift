@@ -1,5 +1,6 @@
 import StarlingEthCrypto
 import StarlingPrimitives
+import StarlingTestTries
 import StarlingTrie
 
 /// Proofs of keys and of ranges: true ones, true ones with a lie in them, and any bytes as nodes.

@@ -31,7 +31,8 @@ enum StateBench {
             var history: GeneratedHistory = GeneratedHistory(after: try GenesisState.commit(genesis, into: chain))
             var state: GeneratedState = try GeneratedState(chain, genesis)
             try state.write(entries: entries, contracts: contracts)
-            guard let root = try chain.buildTries() else { fail("the tries are incomplete") }
+            var scan: StateScan = .init()
+            guard let root = try chain.buildTries(&scan, { _, _ in true }) else { fail("the tries are incomplete") }
             try history.write(blocks: blocks, root: root, to: store)
         } catch {
             fail("\(error)")

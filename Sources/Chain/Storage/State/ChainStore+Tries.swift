@@ -18,17 +18,9 @@ extension ChainStore {
     /// account's storage root, and removes slots that have no account.
     ///
     /// - Parameter progress: called with the counts and the current account, after each account and inside large storages. It
-    ///   returns whether to continue.
+    ///   returns whether to continue. After it stops the work, the next call with the same `scan` continues.
     /// - Returns: the root of the state; nil if `progress` has stopped it. The caller compares it with a header, and then calls
     ///   `WriteBatch.finishState(after:root:)`.
-    package func buildTries(
-        _ progress: (_ counts: StateCounts, _ hash: Hash32) -> Bool = { _, _ in true }
-    ) throws(StateError) -> Hash32? {
-        var scan = StateScan()
-        return try buildTries(&scan, progress)
-    }
-
-    /// Like `buildTries(_:)`, but resumable: after `progress` stops it, the next call with the same `scan` continues.
     package func buildTries(
         _ scan: inout StateScan, _ progress: (_ counts: StateCounts, _ hash: Hash32) -> Bool
     ) throws(StateError) -> Hash32? {

@@ -36,16 +36,11 @@ extension WriteBatch {
         put(.stagedState, [StagedKind.slots.rawValue] + account.bytes + first.bytes, Array(items))
     }
 
-    /// Stages the trie nodes above a range of entries, given in key order. Nodes on the range's edges are stored
-    /// separately, because adjacent ranges may have them too.
+    /// Stages the trie nodes above a range of entries, given as paths and encodings in key order. Nodes on the range's
+    /// edges are stored separately, because adjacent ranges may have them too.
     ///
     /// - Parameter owner: zero for accounts, else the account whose slots they are.
     /// - Returns: the size of the nodes in bytes, without those on the edges.
-    package mutating func stage(_ nodes: [StateNode], of owner: Hash32, in range: HashRange) -> Int {
-        stage(PackedEntries(nodes.lazy.map { ($0.path, $0.encoding) }), of: owner, in: range)
-    }
-
-    /// Like the other `stage(_:of:in:)`, for nodes given as paths and encodings.
     package mutating func stage(_ nodes: PackedEntries, of owner: Hash32, in range: HashRange) -> Int {
         // Trim the trailing nibbles that don't constrain a subtree: zeros of the lower bound, and 15s of the upper one.
         var (first, last) = (

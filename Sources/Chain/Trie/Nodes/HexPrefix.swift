@@ -34,7 +34,7 @@ package enum HexPrefix {
         return (nibbles, isLeaf)
     }
 
-    static func flags(of bytes: ArraySlice<UInt8>) throws(RLPError) -> (isLeaf: Bool, isOdd: Bool) {
+    package static func flags(of bytes: ArraySlice<UInt8>) throws(RLPError) -> (isLeaf: Bool, isOdd: Bool) {
         guard let first = bytes.first, first < 0x40 else { throw .invalidValue }
         let isOdd = first & 0x10 != 0
         guard isOdd || first & 15 == 0 else { throw .invalidValue }

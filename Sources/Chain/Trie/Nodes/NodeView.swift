@@ -1,11 +1,11 @@
-import StarlingPrimitives
-import StarlingRLP
+package import StarlingPrimitives
+package import StarlingRLP
 
 /// The parts of an encoded node, not copied.
 ///
 /// Decoding is strict. It rejects an extension with an empty path, an empty leaf value, an embedded child of 32 bytes
 /// or more, and a child that is neither a hash nor an embedded node.
-enum NodeView {
+package enum NodeView {
     /// The hex-prefix path, flag included.
     case leaf(path: ArraySlice<UInt8>, value: ArraySlice<UInt8>)
     case `extension`(path: ArraySlice<UInt8>, child: Child)
@@ -13,13 +13,13 @@ enum NodeView {
     /// Any other branch: a reader of its 17 items.
     case branch(RLPReader)
 
-    enum Child: Equatable {
+    package enum Child: Equatable {
         case none
         case hash(Hash32)
         /// The encoding of a node of less than 32 bytes.
         case embedded(ArraySlice<UInt8>)
 
-        init(from reader: inout RLPReader) throws(RLPError) {
+        package init(from reader: inout RLPReader) throws(RLPError) {
             if reader.nextIsList == true {
                 let raw = try reader.readRaw()
                 guard raw.count < 32 else { throw .tooMany(limit: 31) }
@@ -37,7 +37,7 @@ enum NodeView {
         }
     }
 
-    init(_ encoding: ArraySlice<UInt8>) throws(RLPError) {
+    package init(_ encoding: ArraySlice<UInt8>) throws(RLPError) {
         if let branch = PlainBranch(encoding) {
             self = .plainBranch(branch)
             return

@@ -1,8 +1,8 @@
-import StarlingPrimitives
+package import StarlingPrimitives
 
 /// An encoded branch of the most common form: each child a hash or absent, and no value. The offset of a child follows
 /// from which children are present, so one is read without decoding those before it.
-struct PlainBranch {
+package struct PlainBranch {
     private let encoding: ArraySlice<UInt8>
     /// The offset of the first child.
     private let start: Int
@@ -19,7 +19,7 @@ struct PlainBranch {
 
     var childCount: Int { present.nonzeroBitCount }
 
-    func child(_ nibble: Int) -> Hash32? {
+    package func child(_ nibble: Int) -> Hash32? {
         guard present >> UInt16(nibble) & 1 == 1 else { return nil }
         let before = present & (1 << UInt16(nibble) - 1)
         // Each child before takes one byte, and 32 more if it is a hash.

@@ -2,32 +2,17 @@ package import StarlingPrimitives
 
 /// Range proofs, which show that given entries are all that a trie has between two keys (devp2p's caps/snap.md).
 package enum RangeProof {
-    /// Checks that `keys` with `values` are all the entries from `first` to the last key. Returns whether the trie has
-    /// more entries after the last key.
+    /// Checks that `entries` are all the entries from `first` to the last key.
     ///
     /// If `nodes` is nil, the entries must be the whole trie. Otherwise `nodes` has the paths to `first` and to the
-    /// last key, whether or not those exist, and all keys must be as long as `first`. Empty `keys` claim that there is
+    /// last key, whether or not those exist, and all keys must be as long as `first`. Empty `entries` claim that there is
     /// no entry from `first` on.
     ///
-    /// - Parameter receive: called with the path and encoding of each branch and extension above the entries, except
+    /// - Parameter keepsNodes: whether to return the path and encoding of each branch and extension above the entries, except
     ///   embedded ones. Adjacent ranges together yield all such nodes of the trie, some of them twice.
-    /// - Throws: the reason why the proof is invalid. No entry is then proven, and `receive` isn't called.
+    /// - Returns: whether the trie has more entries after the last key, and those nodes.
+    /// - Throws: the reason why the proof is invalid. No entry is then proven.
     /// - Complexity: O(entries + bytes of the proof).
-    package static func verify(
-        root: Hash32, first: [UInt8], keys: [[UInt8]], values: [[UInt8]], nodes: [[UInt8]]?,
-        _ receive: ((_ path: [UInt8], _ encoding: [UInt8]) -> Void)? = nil
-    ) throws(TrieError) -> Bool {
-        guard keys.count == values.count else { throw .countMismatch(keys: keys.count, values: values.count) }
-        let (hasMore, found) = try verify(
-            root: root, first: first, entries: PackedEntries(zip(keys, values)), nodes: nodes,
-            keepsNodes: receive != nil)
-        for index in 0..<found.count { receive?(Array(found.key(at: index)), Array(found.value(at: index))) }
-        return hasMore
-    }
-
-    /// As `verify(root:first:keys:values:nodes:_:)`, without an array for each key, value and node.
-    ///
-    /// - Returns: whether the trie has more entries; with `keepsNodes`, the paths and encodings of the nodes above the entries.
     package static func verify(
         root: Hash32, first: [UInt8], entries: PackedEntries, nodes: [[UInt8]]?, keepsNodes: Bool
     ) throws(TrieError) -> (hasMore: Bool, nodes: PackedEntries) {

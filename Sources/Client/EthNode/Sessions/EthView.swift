@@ -1,5 +1,5 @@
 import StarlingBlocks
-package import StarlingEthWire
+import StarlingEthWire
 import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
@@ -47,9 +47,4 @@ struct EthView: Sendable {
         status.refusal(
             comparedTo: self.status(version: version), forks: forks, number: head.number, time: head.timestamp)
     }
-}
-
-extension EthNode {
-    /// The blocks that this node offers to its peers.
-    package var servedRange: BlockRange { node.advertised.range }
 }

@@ -47,11 +47,6 @@ package struct PoolCandidate: Sendable {
         self.authorizations = authorizations
     }
 
-    /// A candidate without blobs or authorizations.
-    package init(transaction: Transaction, sender: Address, account: PoolAccount) {
-        self.init(PooledTransaction(transaction), sender: sender, account: account)
-    }
-
     /// The transaction without the sidecar.
     package var transaction: Transaction { pooled.transaction }
 }

@@ -20,8 +20,6 @@ protocol ConnectionOwner: AnyObject, Sendable {
 }
 
 extension ConnectionOwner {
-    func connectionOpened(_ connection: ConnectionHandler) {}
-
     func connectionProgressed(_ connection: ConnectionHandler) {}
     func connection(_ connection: ConnectionHandler, isCongested: Bool) {}
 }

@@ -5,6 +5,7 @@ import StarlingPrimitives
 import StarlingRLP
 import StarlingSansIO
 import StarlingStorage
+import StarlingTestTries
 import StarlingTrie
 import Testing
 

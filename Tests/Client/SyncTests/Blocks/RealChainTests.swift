@@ -6,6 +6,7 @@ import StarlingKeyValue
 import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
+import StarlingTestChains
 import Testing
 
 @testable import StarlingSync

@@ -8,6 +8,7 @@ import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 import StarlingSync
+import StarlingTestTries
 import StarlingTrie
 import Testing
 

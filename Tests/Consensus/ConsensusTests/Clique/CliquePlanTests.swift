@@ -4,6 +4,7 @@ import StarlingEthCrypto
 import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
+import StarlingTestChains
 import Testing
 
 @testable import StarlingClique

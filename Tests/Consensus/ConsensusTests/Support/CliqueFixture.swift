@@ -6,6 +6,7 @@ import StarlingKeyValue
 import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
+import StarlingTestChains
 import Testing
 
 /// A node of a Clique chain without network: its store, and what makes and checks blocks.

@@ -21,7 +21,7 @@ import Testing
 
 /// A node with the test chain of ethereum/execution-apis, which its own EVM has executed from the first block on: from Frontier to Amsterdam,
 /// with proof of work at its beginning.
-struct ConformanceNode: NodeAccess {
+struct ConformanceNode: TestNodeAccess {
     let profile: NodeProfile
     let chain: ChainStore
     private var node: NodeSnapshot

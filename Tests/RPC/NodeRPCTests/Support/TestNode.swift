@@ -23,7 +23,7 @@ import Testing
 @testable import StarlingNodeCore
 
 /// A node without a network: a real chain, executor and pool, sealed by hand.
-final class TestNode: NodeAccess {
+final class TestNode: TestNodeAccess {
     let profile: NodeProfile
     let chain: ChainStore
     let clients = ClientActivity()
@@ -180,7 +180,7 @@ final class TestNode: NodeAccess {
         let account = try world.account(sender) ?? Account()
         _ = try state.pool.add(
             PoolCandidate(
-                transaction: transaction, sender: sender,
+                PooledTransaction(transaction), sender: sender,
                 account: PoolAccount(nonce: account.nonce, balance: account.balance)), now: state.now)
     }
 

@@ -8,6 +8,7 @@ import StarlingPrimitives
 import StarlingRocksStore
 import StarlingSansIO
 import StarlingStorage
+import StarlingTestChains
 
 /// Blocks of 60 million gas, a third of it for transfers and the rest for those of a token, imported into RocksDB on one core.
 enum BlockImport {

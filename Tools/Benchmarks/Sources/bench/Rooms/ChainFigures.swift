@@ -9,6 +9,7 @@ import StarlingRLP
 import StarlingRocksStore
 import StarlingSansIO
 import StarlingStorage
+import StarlingTestChains
 
 /// Headers, transactions, blocks.
 enum ChainFigures {

@@ -62,7 +62,7 @@ enum PoolFigures {
 
     private static func candidate(_ transaction: Transaction, _ sender: Address) -> PoolCandidate {
         let account = PoolAccount(nonce: 0, balance: UInt256(1_000_000_000_000_000_000) &* 1_000)
-        return PoolCandidate(transaction: transaction, sender: sender, account: account)
+        return PoolCandidate(PooledTransaction(transaction), sender: sender, account: account)
     }
 
     // MARK: Orders
@@ -117,7 +117,7 @@ enum PoolFigures {
                         RecoveredTransaction(transaction, sender: sender), on: &state, in: context, config: config)
                     keep(
                         try? pool.add(
-                            PoolCandidate(transaction: transaction, sender: sender, account: account), now: now))
+                            PoolCandidate(PooledTransaction(transaction), sender: sender, account: account), now: now))
                 }
             },
         ])

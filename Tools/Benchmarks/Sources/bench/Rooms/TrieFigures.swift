@@ -3,6 +3,7 @@ import StarlingEthCrypto
 import StarlingPrimitives
 import StarlingRLP
 import StarlingSansIO
+import StarlingTestTries
 import StarlingTrie
 
 /// Roots and proofs, over the entries that go-ethereum's benchmarks use.

@@ -42,7 +42,8 @@ struct SourceState {
         }
         try slotLoader.finish()
         let chain = ChainStore(store)
-        guard let root = try chain.buildTries() else { throw BenchFailure.unexpected("no root") }
+        var scan: StateScan = .init()
+        guard let root = try chain.buildTries(&scan, { _, _ in true }) else { throw BenchFailure.unexpected("no root") }
         let block = BlockID(number: 1, hash: Keccak256.hash([1]))
         var batch = WriteBatch()
         batch.finishState(after: block, root: root)

@@ -7,6 +7,7 @@ import StarlingRLP
 import StarlingRocksStore
 import StarlingStorage
 import StarlingSync
+import StarlingTestTries
 import StarlingTrie
 
 /// A state that is fetched from peers by `snap`.

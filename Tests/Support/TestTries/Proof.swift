@@ -2,6 +2,7 @@ import StarlingBlocks
 import StarlingEthCrypto
 package import StarlingPrimitives
 import StarlingRLP
+package import StarlingTrie
 
 /// Verifies Merkle proofs: the encoded nodes on the path from the root to one key. `MerkleTrie.proof(of:)` creates
 /// them.
