@@ -215,14 +215,14 @@ let client = layer(
         module(
             "Plugins",
             """
-            LibC Primitives SansIO RLP EthCrypto DevP2P CapabilityPlugins NodeCore Runtime Blocks Storage Execution \
+            LibC Primitives SansIO RLP EthCrypto CapabilityPlugins NodeCore Runtime Blocks Storage Execution \
             Applications Engines EthNode NIOCore NIOPosix
             """),
         module(
             "EthRuntime",
             """
             LibC Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P Discovery PeerBook Faults NodeCore \
-            Runtime Blocks Storage Execution Engines EthWire Gossip EthNode NIOCore
+            Runtime Blocks Storage Execution EthWire Gossip EthNode NIOCore
             """),
     ])
 
@@ -240,7 +240,7 @@ let rpc = layer(
         module(
             "EthRPC",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P NodeCore Runtime Blocks Trie Storage \
+            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord NodeCore Runtime Blocks Trie Storage \
             EVM Execution Applications Engines Gossip Sync EthNode Plugins EthRuntime HTTP JSONRPC Logging NIOPosix
             """),
         module("TraceRPC", "Primitives SansIO KeyValue RLP EthCrypto Blocks Storage EVM Execution JSONRPC EthRPC"),
@@ -260,13 +260,13 @@ let rpc = layer(
             "Monitoring",
             """
             LibC Primitives SansIO KeyValue RLP EthCrypto Files Assets NodeRecord DevP2P Discovery PeerBook NAT \
-            Admission NodeCore Runtime Blocks Storage EthWire Gossip Sync EthNode EthRuntime HTTP JSONRPC \
+            Admission NodeCore Runtime Blocks Storage EthWire Gossip Sync EthNode HTTP JSONRPC \
             DequeModule Logging NIOCore NIOHTTP1
             """, exclude: ["Dashboard/Page"]),
         module(
             "NodeRPC",
             """
-            Primitives SansIO Runtime Blocks Engines Plugins EthRuntime HTTP JSONRPC EthRPC TraceRPC EngineAPI \
+            Primitives SansIO Runtime Blocks Engines Plugins HTTP JSONRPC EthRPC TraceRPC EngineAPI \
             DevChain Monitoring Logging NIOCore NIOHTTP1
             """),
     ])
@@ -308,7 +308,7 @@ let extensions = layer(
             "Recording",
             """
             LibC Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord RLPx DevP2P Discovery NodeLists PeerBook \
-            NAT Admission NodeCore Runtime Blocks Storage Execution Genesis Engines Gossip Sync EthNode Bencode \
+            NAT Admission NodeCore Runtime Blocks Storage Execution Genesis Engines Gossip EthNode Bencode \
             Torrent DHT BitTorrent
             """),
     ])
@@ -373,7 +373,7 @@ let cli = layer(
             "NodeCommands",
             """
             Primitives SansIO KeyValue RLP EthCrypto Files Assets NodeRecord DevP2P Discovery NodeLists \
-            CapabilityPlugins PeerBook NAT Admission Faults NodeCore Runtime Blocks Storage Execution Applications \
+            CapabilityPlugins PeerBook NAT Admission NodeCore Runtime Blocks Storage Execution Applications \
             RocksStore Genesis ConsensusAPI Engines Gossip Sync EthNode Plugins EthRuntime HTTP JSONRPC EthRPC \
             EngineAPI DevChain Monitoring NodeRPC BrowserPeers QUIC BitTorrent Archives History Recording \
             CommandSupport ArgumentParser Logging
@@ -381,22 +381,22 @@ let cli = layer(
         module(
             "LabCommands",
             """
-            Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P CapabilityPlugins PeerBook Faults NodeCore \
+            Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P CapabilityPlugins Faults NodeCore \
             Runtime Blocks Storage Genesis Engines EthNode Plugins EthRuntime QUIC Recording VirtualNetwork Models \
             Lab Simulator Fuzzer Scenarios Cluster CommandSupport NodeCommands ArgumentParser Logging
             """),
         module(
             "ToolCommands",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Files Assets NodeRecord DevP2P Discovery NodeLists PeerBook \
+            Primitives SansIO RLP EthCrypto Files Assets NodeRecord DevP2P Discovery NodeLists PeerBook \
             Admission NodeCore Runtime Blocks Storage Execution Applications RocksStore Genesis Engines EthWire Sync \
-            EthNode EthRuntime JSONRPC EngineAPI Monitoring BitTorrent Archives Fuzzer Cluster CommandSupport \
+            EthNode EthRuntime JSONRPC EngineAPI Monitoring BitTorrent Archives Cluster CommandSupport \
             NodeCommands ArgumentParser
             """),
         module(
             "Commands",
             """
-            Files DevP2P CResolver Runtime Applications Engines EthRuntime JSONRPC Cluster CAllocator CHostLookups \
+            Files DevP2P CResolver Runtime Applications Engines JSONRPC Cluster CAllocator CHostLookups \
             CommandSupport NodeCommands LabCommands ToolCommands ArgumentParser Logging
             """),
         .executableTarget(name: "Main", dependencies: dependencies("Commands"), swiftSettings: strict),

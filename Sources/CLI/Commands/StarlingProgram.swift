@@ -1,4 +1,3 @@
-import ArgumentParser
 import CAllocator
 import CHostLookups
 import CResolver
@@ -7,10 +6,7 @@ public import StarlingApplications
 import StarlingCommandSupport
 public import StarlingDevP2P
 public import StarlingEngines
-import StarlingEthRuntime
-import StarlingJSONRPC
 import StarlingRuntime
-import Synchronization
 
 /// The program `starling`: nodes, local clusters, the simulator and the tools around them.
 ///

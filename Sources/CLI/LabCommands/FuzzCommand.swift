@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import StarlingCommandSupport
 import StarlingEngines
 import StarlingFuzzer

@@ -2,7 +2,6 @@ import ArgumentParser
 import Foundation
 import StarlingCommandSupport
 import StarlingFiles
-import StarlingPeerBook
 import StarlingSansIO
 import StarlingScenarios
 

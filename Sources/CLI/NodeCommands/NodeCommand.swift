@@ -1,16 +1,12 @@
 package import ArgumentParser
-import Foundation
 import StarlingAssets
 import StarlingBlocks
 package import StarlingCommandSupport
 import StarlingEthNode
 import StarlingEthRuntime
-import StarlingFaults
 import StarlingFiles
 import StarlingGenesis
-import StarlingPrimitives
 import StarlingSansIO
-import StarlingStorage
 
 package struct NodeCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(

@@ -1,6 +1,3 @@
-import ArgumentParser
-import Foundation
-import StarlingAdmission
 import StarlingBlocks
 import StarlingCapabilityPlugins
 import StarlingCommandSupport
@@ -8,8 +5,6 @@ import StarlingDiscovery
 import StarlingEngines
 import StarlingEthCrypto
 import StarlingEthNode
-import StarlingEthRuntime
-import StarlingExecution
 import StarlingFiles
 import StarlingGenesis
 import StarlingNodeCore

@@ -1,7 +1,5 @@
 package import StarlingBlocks
-import StarlingDevP2P
 package import StarlingEthNode
-import StarlingGossip
 package import StarlingPrimitives
 package import StarlingRuntime
 

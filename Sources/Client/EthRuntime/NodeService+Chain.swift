@@ -1,5 +1,4 @@
 public import StarlingBlocks
-import StarlingDevP2P
 package import StarlingEthNode
 import StarlingNodeCore
 public import StarlingPrimitives

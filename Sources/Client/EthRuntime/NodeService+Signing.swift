@@ -1,4 +1,3 @@
-import StarlingDevP2P
 package import StarlingEthNode
 public import StarlingRuntime
 

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingEngines
 import StarlingEthCrypto
 package import StarlingEthNode
 import StarlingExecution

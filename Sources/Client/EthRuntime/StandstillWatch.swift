@@ -1,7 +1,6 @@
 import StarlingDiscovery
 package import StarlingEthNode
 package import StarlingNodeCore
-import StarlingNodeRecord
 import StarlingPrimitives
 package import StarlingRuntime
 package import StarlingSansIO

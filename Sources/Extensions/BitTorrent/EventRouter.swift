@@ -1,6 +1,5 @@
 import StarlingBencode
 import StarlingDHT
-import StarlingPrimitives
 import StarlingTorrent
 import Synchronization
 

@@ -3,7 +3,6 @@ import StarlingDevP2P
 import StarlingEthCrypto
 import StarlingKeyValue
 import StarlingNodeCore
-import StarlingPrimitives
 package import StarlingRuntime
 public import StarlingTorrent
 import Synchronization

@@ -2,7 +2,6 @@ import StarlingArchives
 import StarlingBencode
 import StarlingBlocks
 import StarlingFiles
-import StarlingKeyValue
 import StarlingPrimitives
 import StarlingRuntime
 package import StarlingStorage

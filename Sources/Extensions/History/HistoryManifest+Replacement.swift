@@ -1,4 +1,3 @@
-import StarlingPrimitives
 import StarlingStorage
 
 extension HistoryManifest.File {

@@ -1,6 +1,5 @@
 package import StarlingBencode
 import StarlingDHT
-import StarlingKeyValue
 import StarlingPrimitives
 import StarlingStorage
 

@@ -1,4 +1,3 @@
-import DequeModule
 import StarlingAdmission
 import StarlingDevP2P
 import StarlingNAT

@@ -1,4 +1,3 @@
-import StarlingDevP2P
 public import StarlingMessaging
 public import StarlingPrimitives
 

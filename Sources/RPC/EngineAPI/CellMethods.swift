@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingEthNode
 import StarlingJSONRPC
-import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 

@@ -4,13 +4,11 @@ import StarlingEthCrypto
 import StarlingEthNode
 package import StarlingEthRPC
 import StarlingEthRuntime
-import StarlingExecution
 package import StarlingJSONRPC
 import StarlingKeyValue
 import StarlingPlugins
 import StarlingPrimitives
 import StarlingRLP
-import StarlingStorage
 
 /// Serves a consensus client: performs the steps of `EngineProcedures` on a running node, and starts building payloads.
 package actor Engine {

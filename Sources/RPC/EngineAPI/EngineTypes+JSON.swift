@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingEthNode
 import StarlingJSONRPC
-import StarlingPrimitives
 
 extension PayloadStatus {
     var json: JSON {

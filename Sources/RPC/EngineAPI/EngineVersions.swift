@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingEthNode
 import StarlingJSONRPC
-import StarlingPrimitives
 
 /// The Engine API's rules for method versions: the forks that each version serves, and the fields that it requires.
 /// Where the specification is silent, they follow go-ethereum.

@@ -3,7 +3,6 @@ import StarlingEngines
 import StarlingEthNode
 import StarlingExecution
 package import StarlingJSONRPC
-import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 

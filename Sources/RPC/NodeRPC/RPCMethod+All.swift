@@ -3,7 +3,6 @@ import StarlingEngineAPI
 import StarlingEthRPC
 public import StarlingJSONRPC
 import StarlingMonitoring
-import StarlingPrimitives
 import StarlingTraceRPC
 
 extension RPCMethod {

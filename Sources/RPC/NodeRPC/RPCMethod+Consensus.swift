@@ -1,5 +1,4 @@
 public import StarlingEngines
-import StarlingEthRuntime
 public import StarlingJSONRPC
 import StarlingPlugins
 public import StarlingRuntime

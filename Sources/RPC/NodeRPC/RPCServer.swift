@@ -6,7 +6,6 @@ public import StarlingHTTP
 public import StarlingJSONRPC
 import StarlingMonitoring
 import StarlingPrimitives
-import StarlingSansIO
 
 /// Answers JSON-RPC over HTTP and WebSocket for a node, and on the same port metrics and a status page.
 ///

@@ -1,7 +1,6 @@
 import Logging
 import StarlingJSONRPC
 import StarlingPrimitives
-import StarlingSansIO
 import Synchronization
 
 /// Counts the JSON-RPC requests that were refused for their token, and logs at most one a minute.

@@ -1,12 +1,9 @@
 import StarlingBlocks
-import StarlingEthCrypto
 import StarlingEthRPC
 import StarlingExecution
 package import StarlingJSONRPC
-import StarlingKeyValue
 import StarlingPrimitives
 import StarlingRLP
-import StarlingStorage
 
 extension RPCMethod {
     package static let debug: [RPCMethod] = [

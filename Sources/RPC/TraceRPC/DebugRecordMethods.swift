@@ -2,7 +2,6 @@ import StarlingBlocks
 import StarlingEthRPC
 package import StarlingJSONRPC
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 

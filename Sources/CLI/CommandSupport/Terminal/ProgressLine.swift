@@ -1,4 +1,3 @@
-import Foundation
 import StarlingFiles
 import StarlingPrimitives
 import StarlingSansIO

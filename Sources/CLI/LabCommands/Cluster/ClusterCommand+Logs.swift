@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import StarlingCluster
 import StarlingCommandSupport
 import StarlingFaults

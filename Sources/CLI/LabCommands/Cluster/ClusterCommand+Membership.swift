@@ -2,7 +2,6 @@ import ArgumentParser
 import Foundation
 import StarlingCluster
 import StarlingCommandSupport
-import StarlingFaults
 import StarlingFiles
 import StarlingNodeCommands
 import StarlingRuntime

@@ -4,7 +4,6 @@ import StarlingBlocks
 import StarlingCapabilityPlugins
 package import StarlingCluster
 import StarlingCommandSupport
-import StarlingFiles
 import StarlingNodeCommands
 import StarlingNodeRecord
 import StarlingPrimitives

@@ -3,7 +3,6 @@ import Foundation
 import StarlingBlocks
 import StarlingCommandSupport
 package import StarlingEngines
-import StarlingEthRuntime
 import StarlingFiles
 package import StarlingFuzzer
 import StarlingNodeCommands

@@ -1,6 +1,5 @@
 import StarlingCommandSupport
 import StarlingEngines
-import StarlingFuzzer
 package import StarlingLab
 import StarlingScenarios
 

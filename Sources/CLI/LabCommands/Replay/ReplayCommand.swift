@@ -1,9 +1,7 @@
 import ArgumentParser
-import Foundation
 import StarlingBlocks
 import StarlingCommandSupport
 import StarlingDevP2P
-import StarlingEngines
 import StarlingEthCrypto
 import StarlingFiles
 import StarlingGenesis

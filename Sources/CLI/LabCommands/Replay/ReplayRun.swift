@@ -7,7 +7,6 @@ import StarlingNodeCommands
 import StarlingNodeCore
 import StarlingPrimitives
 import StarlingRecording
-import StarlingRuntime
 import StarlingSansIO
 
 /// A replay with its log, its trace and its checks. Nothing is buffered, because any step may end the process.

@@ -2,7 +2,6 @@ import Foundation
 import StarlingAdmission
 import StarlingJSONRPC
 import StarlingNodeCore
-import StarlingNodeRecord
 import StarlingRuntime
 
 /// The JSON-RPC methods that change admission. The `perm` methods have the parameters, results and errors of Besu's.

@@ -2,12 +2,9 @@ import ArgumentParser
 import Foundation
 import StarlingBlocks
 import StarlingCommandSupport
-import StarlingEngines
 import StarlingEthRuntime
 import StarlingFiles
-import StarlingGenesis
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingRocksStore
 import StarlingRuntime
 import StarlingStorage

@@ -3,12 +3,10 @@ import Foundation
 import StarlingBlocks
 import StarlingCommandSupport
 import StarlingEngines
-import StarlingExecution
 import StarlingFiles
 import StarlingGenesis
 import StarlingHistory
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 

@@ -3,7 +3,6 @@ import StarlingArchives
 import StarlingBlocks
 import StarlingCommandSupport
 import StarlingFiles
-import StarlingPrimitives
 import StarlingRuntime
 import StarlingStorage
 

@@ -1,11 +1,7 @@
 import ArgumentParser
-import Foundation
 import StarlingBlocks
 import StarlingCommandSupport
 import StarlingEngines
-import StarlingFiles
-import StarlingGenesis
-import StarlingKeyValue
 import StarlingPrimitives
 import StarlingRocksStore
 import StarlingRuntime

@@ -8,7 +8,6 @@ import StarlingFiles
 import StarlingGenesis
 package import StarlingKeyValue
 import StarlingNodeCore
-import StarlingPrimitives
 import StarlingRocksStore
 import StarlingRuntime
 import StarlingStorage

@@ -1,4 +1,3 @@
-import Foundation
 import StarlingGenesis
 import StarlingRocksStore
 import StarlingStorage

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import StarlingBlocks
 import StarlingCommandSupport
 import StarlingGenesis

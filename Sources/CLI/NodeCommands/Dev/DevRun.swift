@@ -7,7 +7,6 @@ import StarlingDevChain
 import StarlingEthCrypto
 import StarlingEthNode
 import StarlingEthRPC
-import StarlingExecution
 import StarlingFiles
 import StarlingGenesis
 import StarlingJSONRPC

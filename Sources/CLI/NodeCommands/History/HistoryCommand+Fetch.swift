@@ -3,7 +3,6 @@ import Foundation
 import StarlingBlocks
 import StarlingCommandSupport
 import StarlingEngines
-import StarlingExecution
 import StarlingGenesis
 import StarlingHistory
 import StarlingStorage

@@ -2,7 +2,6 @@ import ArgumentParser
 import StarlingCommandSupport
 import StarlingGenesis
 import StarlingHistory
-import StarlingPrimitives
 import StarlingRocksStore
 import StarlingRuntime
 import StarlingStorage

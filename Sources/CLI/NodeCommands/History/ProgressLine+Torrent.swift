@@ -1,4 +1,3 @@
-import Foundation
 package import StarlingBitTorrent
 import StarlingCommandSupport
 import StarlingPrimitives

@@ -1,4 +1,3 @@
-import Logging
 import StarlingFiles
 package import StarlingSansIO
 import Synchronization

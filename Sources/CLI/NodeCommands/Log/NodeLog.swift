@@ -8,7 +8,6 @@ import StarlingEthCrypto
 import StarlingEthNode
 import StarlingFiles
 import StarlingGenesis
-import StarlingGossip
 import StarlingJSONRPC
 import StarlingKeyValue
 import StarlingNAT

@@ -1,9 +1,7 @@
 import Logging
-import StarlingBlocks
 import StarlingEngines
 import StarlingEthCrypto
 import StarlingEthNode
-import StarlingKeyValue
 import StarlingPrimitives
 import StarlingStorage
 

@@ -2,7 +2,6 @@ import ArgumentParser
 import StarlingApplications
 import StarlingBlocks
 import StarlingCommandSupport
-import StarlingEthRuntime
 import StarlingExecution
 import StarlingGenesis
 import StarlingPlugins

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import Logging
 package import StarlingCommandSupport
 import StarlingEthNode

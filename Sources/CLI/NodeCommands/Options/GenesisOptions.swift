@@ -4,7 +4,6 @@ import StarlingCommandSupport
 import StarlingFiles
 package import StarlingGenesis
 import StarlingPrimitives
-import StarlingSansIO
 
 /// The options for a new chain's genesis, which `cluster`, `dev` and `genesis new` share.
 package struct GenesisOptions: ParsableArguments {

@@ -1,6 +1,5 @@
 import ArgumentParser
 import StarlingCommandSupport
-import StarlingKeyValue
 import StarlingStorage
 import StarlingSync
 

@@ -1,8 +1,6 @@
 package import ArgumentParser
-import Foundation
 import Logging
 import StarlingCommandSupport
-import StarlingEthCrypto
 import StarlingFiles
 import StarlingRecording
 

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import StarlingBitTorrent
 import StarlingCommandSupport
 import StarlingFiles

@@ -5,7 +5,6 @@ import StarlingCommandSupport
 import StarlingExecution
 import StarlingGenesis
 import StarlingNodeCommands
-import StarlingPrimitives
 
 package struct GenesisCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

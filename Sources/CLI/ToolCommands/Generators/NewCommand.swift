@@ -3,7 +3,6 @@ import Foundation
 import StarlingAssets
 import StarlingCommandSupport
 import StarlingFiles
-import StarlingFuzzer
 import StarlingPrimitives
 
 package struct NewCommand: ParsableCommand {

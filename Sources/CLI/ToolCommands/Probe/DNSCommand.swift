@@ -1,7 +1,6 @@
 import ArgumentParser
 import Foundation
 import StarlingCommandSupport
-import StarlingEthCrypto
 import StarlingFiles
 import StarlingNodeLists
 import StarlingNodeRecord

@@ -6,7 +6,6 @@ import StarlingFiles
 import StarlingNodeCommands
 import StarlingNodeCore
 import StarlingNodeRecord
-import StarlingPrimitives
 import StarlingRuntime
 
 package struct DiscV4Command: AsyncParsableCommand {

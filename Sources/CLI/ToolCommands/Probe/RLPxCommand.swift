@@ -1,5 +1,4 @@
 import ArgumentParser
-import StarlingBlocks
 import StarlingCommandSupport
 import StarlingDevP2P
 import StarlingEthCrypto

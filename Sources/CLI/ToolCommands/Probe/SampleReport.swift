@@ -3,7 +3,6 @@ import Foundation
 import StarlingBlocks
 import StarlingCommandSupport
 import StarlingDevP2P
-import StarlingEthRuntime
 import StarlingEthWire
 import StarlingExecution
 import StarlingGenesis

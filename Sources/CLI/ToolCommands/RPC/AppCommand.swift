@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import StarlingApplications
 import StarlingBlocks
 import StarlingCommandSupport

@@ -1,12 +1,10 @@
 import ArgumentParser
 import Foundation
-import StarlingBlocks
 import StarlingCommandSupport
 import StarlingEthNode
 import StarlingEthRuntime
 import StarlingFiles
 import StarlingJSONRPC
-import StarlingKeyValue
 import StarlingNodeCommands
 import StarlingRocksStore
 import StarlingStorage

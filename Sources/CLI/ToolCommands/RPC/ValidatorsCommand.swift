@@ -1,7 +1,6 @@
 import ArgumentParser
 import StarlingCommandSupport
 import StarlingEthCrypto
-import StarlingFiles
 import StarlingJSONRPC
 import StarlingPrimitives
 

@@ -4,7 +4,6 @@ import StarlingEngines
 import StarlingExecution
 import StarlingKeyValue
 import StarlingNodeCore
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 import StarlingSync

@@ -1,4 +1,3 @@
-import StarlingEthCrypto
 import StarlingNodeCore
 import StarlingNodeRecord
 import StarlingPrimitives

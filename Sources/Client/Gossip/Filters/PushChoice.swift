@@ -1,4 +1,3 @@
-import StarlingDevP2P
 import StarlingPrimitives
 
 /// Chooses the peers that get a transaction in full (a *push*), while the others get only its hash. These are the

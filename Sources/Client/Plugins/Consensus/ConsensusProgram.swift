@@ -1,4 +1,3 @@
-import StarlingDevP2P
 package import StarlingEngines
 import StarlingEthNode
 import StarlingNodeCore

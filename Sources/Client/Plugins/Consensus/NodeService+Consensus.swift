@@ -1,4 +1,3 @@
-import StarlingDevP2P
 public import StarlingEngines
 import StarlingEthNode
 public import StarlingPrimitives

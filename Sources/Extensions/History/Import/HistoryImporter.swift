@@ -1,8 +1,6 @@
 import StarlingArchives
 package import StarlingBlockImport
-import StarlingBlocks
 import StarlingKeyValue
-import StarlingPrimitives
 package import StarlingStorage
 
 /// Decides which blocks a database needs from files, and keeps its list of gaps. `FileImport` stores the blocks.

@@ -1,4 +1,3 @@
-import Foundation
 import StarlingDevP2P
 import StarlingKeyValue
 import StarlingRuntime

@@ -3,7 +3,6 @@ import StarlingDevP2P
 import StarlingEngines
 import StarlingEthNode
 import StarlingGossip
-import StarlingPrimitives
 import StarlingRLP
 import StarlingStorage
 

@@ -1,5 +1,4 @@
 import StarlingDevP2P
-import StarlingPrimitives
 import StarlingRLP
 import StarlingRLPx
 

@@ -1,5 +1,4 @@
 import StarlingNAT
-import StarlingPrimitives
 
 extension Forwarding.Method: Field {}
 

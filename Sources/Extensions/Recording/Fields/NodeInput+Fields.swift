@@ -1,14 +1,11 @@
 import StarlingAdmission
 import StarlingBitTorrent
-import StarlingBlocks
 import StarlingDevP2P
 import StarlingEngines
 import StarlingEthNode
-import StarlingNAT
 import StarlingNodeCore
 import StarlingNodeLists
 import StarlingPeerBook
-import StarlingPrimitives
 
 extension NodeInput {
     /// - Throws: for a command that has no encoding.

@@ -1,5 +1,4 @@
 import StarlingAdmission
-import StarlingDevP2P
 import StarlingDiscovery
 import StarlingEthCrypto
 import StarlingNAT

@@ -1,8 +1,6 @@
-import StarlingBitTorrent
 import StarlingDevP2P
 package import StarlingEngines
 package import StarlingEthCrypto
-import StarlingEthNode
 package import StarlingNodeCore
 import StarlingRuntime
 import StarlingSansIO

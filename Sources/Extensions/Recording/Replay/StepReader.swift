@@ -1,4 +1,3 @@
-import StarlingDevP2P
 import StarlingNodeCore
 import StarlingSansIO
 

@@ -4,10 +4,7 @@ import StarlingNAT
 import StarlingNodeCore
 import StarlingNodeLists
 import StarlingPeerBook
-import StarlingPrimitives
-import StarlingSansIO
 import StarlingStorage
-import StarlingSync
 
 /// The recorded form of an effect, which is enough to detect a divergence.
 struct EffectDigest: Equatable {

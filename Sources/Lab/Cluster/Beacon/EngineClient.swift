@@ -4,7 +4,6 @@ import StarlingEthNode
 import StarlingEthRPC
 import StarlingJSONRPC
 import StarlingLab
-import StarlingPrimitives
 
 /// Performs the calls of the simulated beacon chain on one execution client's Engine API.
 struct EngineClient: Sendable {

@@ -1,7 +1,6 @@
 import Foundation
 import StarlingBlocks
 import StarlingEngines
-import StarlingFaults
 import StarlingFiles
 import StarlingGenesis
 import StarlingLab

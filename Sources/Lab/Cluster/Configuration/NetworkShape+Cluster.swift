@@ -1,4 +1,3 @@
-import StarlingFaults
 import StarlingVirtualNetwork
 
 extension NetworkShape {

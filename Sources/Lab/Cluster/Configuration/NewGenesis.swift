@@ -4,7 +4,6 @@ package import StarlingBlocks
 package import StarlingEngines
 import StarlingEthCrypto
 package import StarlingGenesis
-import StarlingLab
 package import StarlingPrimitives
 
 /// Builds the genesis of a cluster, an export or `genesis new`: the user's recipe with a consensus and its validators.

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingEthCrypto
 import StarlingFaults
 import StarlingFiles
 package import StarlingLab

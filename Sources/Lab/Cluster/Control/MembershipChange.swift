@@ -1,5 +1,4 @@
 import Foundation
-import StarlingEngines
 import StarlingFaults
 import StarlingVirtualNetwork
 

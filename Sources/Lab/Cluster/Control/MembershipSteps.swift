@@ -1,5 +1,4 @@
 import Foundation
-import StarlingFaults
 import StarlingJSONRPC
 
 /// The steps of a `MembershipChange`. Each returns once its effect has been observed.

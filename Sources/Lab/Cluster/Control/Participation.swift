@@ -1,4 +1,3 @@
-import Foundation
 import StarlingJSONRPC
 
 /// Looks for evidence that a node takes part in the chain: a new block that both it and another node have.

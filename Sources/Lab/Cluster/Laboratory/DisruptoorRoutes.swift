@@ -1,5 +1,4 @@
 import StarlingEthCrypto
-import StarlingFaults
 import StarlingJSONRPC
 import StarlingMonitoring
 import StarlingPrimitives

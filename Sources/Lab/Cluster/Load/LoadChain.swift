@@ -1,5 +1,4 @@
 import Foundation
-import StarlingBlocks
 import StarlingEthCrypto
 import StarlingJSONRPC
 import StarlingLab

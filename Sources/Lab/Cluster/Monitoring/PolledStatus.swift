@@ -1,4 +1,3 @@
-import StarlingEthNode
 import StarlingJSONRPC
 
 /// The status of a node according to its JSON-RPC.

@@ -1,4 +1,3 @@
-import Foundation
 import StarlingBlocks
 import StarlingEngines
 import StarlingFaults

@@ -1,5 +1,4 @@
 import Foundation
-import StarlingBlocks
 import StarlingJSONRPC
 import StarlingLab
 import StarlingPrimitives

@@ -1,11 +1,9 @@
 import Foundation
-import StarlingBlocks
 import StarlingEthRuntime
 import StarlingFaults
 import StarlingFiles
 import StarlingJSONRPC
 import StarlingLab
-import StarlingPrimitives
 
 /// Acts as the operator of a cluster's nodes: it performs the node actions of steps, with the methods and commands
 /// that a person would use.

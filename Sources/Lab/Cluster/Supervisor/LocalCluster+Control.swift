@@ -1,9 +1,7 @@
 import Foundation
-import StarlingBlocks
 import StarlingEthCrypto
 import StarlingFaults
 import StarlingFiles
-import StarlingLab
 import StarlingPrimitives
 import StarlingVirtualNetwork
 

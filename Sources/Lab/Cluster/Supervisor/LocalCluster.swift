@@ -1,8 +1,6 @@
 import Foundation
 import StarlingFiles
-import StarlingJSONRPC
 import StarlingMonitoring
-import StarlingPrimitives
 import StarlingVirtualNetwork
 
 /// The supervisor of a cluster: it starts and monitors the nodes, handles control requests, and stops the nodes.

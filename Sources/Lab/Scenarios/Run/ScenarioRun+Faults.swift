@@ -4,7 +4,6 @@ import StarlingGossip
 import StarlingLab
 import StarlingNodeCore
 import StarlingNodeRecord
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingSimulator
 

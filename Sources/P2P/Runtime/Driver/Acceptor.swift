@@ -1,4 +1,3 @@
-import Logging
 import NIOCore
 import StarlingAdmission
 import StarlingDevP2P

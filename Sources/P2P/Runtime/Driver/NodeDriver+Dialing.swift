@@ -4,7 +4,6 @@ import NIOPosix
 import StarlingDevP2P
 import StarlingEthCrypto
 import StarlingFiles
-import StarlingNAT
 import StarlingNodeCore
 import StarlingPrimitives
 

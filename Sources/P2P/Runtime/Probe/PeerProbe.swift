@@ -1,4 +1,3 @@
-import Logging
 import NIOCore
 package import StarlingDevP2P
 import StarlingEthCrypto

@@ -1,5 +1,4 @@
 import StarlingDevP2P
-import StarlingPrimitives
 
 /// Selects the messages of a trace. A message must match one entry of each list that isn't empty.
 package struct TraceFilter: Sendable {

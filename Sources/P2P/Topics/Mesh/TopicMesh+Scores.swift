@@ -1,5 +1,4 @@
 import DequeModule
-import StarlingDevP2P
 import StarlingSansIO
 
 // Peer scores.

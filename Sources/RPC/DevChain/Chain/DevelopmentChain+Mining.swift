@@ -3,7 +3,6 @@ import StarlingEngines
 import StarlingEthNode
 package import StarlingExecution
 import StarlingJSONRPC
-import StarlingPrimitives
 import StarlingStorage
 
 private enum MiningLimits {

@@ -7,7 +7,6 @@ import StarlingEthRuntime
 import StarlingExecution
 import StarlingGossip
 package import StarlingJSONRPC
-import StarlingKeyValue
 package import StarlingPrimitives
 package import StarlingRuntime
 package import StarlingStorage

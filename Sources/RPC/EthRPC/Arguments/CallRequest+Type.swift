@@ -1,6 +1,5 @@
 package import StarlingBlocks
 package import StarlingJSONRPC
-import StarlingPrimitives
 
 // A call may ignore fields, but a transaction must not: each field of the request either becomes part of the
 // transaction, or causes an error that names it.

@@ -1,7 +1,6 @@
 import StarlingBlocks
 package import StarlingExecution
 package import StarlingJSONRPC
-import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 

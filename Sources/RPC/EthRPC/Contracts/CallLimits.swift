@@ -1,7 +1,6 @@
 import StarlingBlocks
 package import StarlingExecution
 package import StarlingJSONRPC
-import StarlingPrimitives
 
 /// The resource limits of a call on the built-in EVM.
 package struct CallLimits: Sendable {

@@ -1,6 +1,5 @@
 import StarlingApplications
 package import StarlingBlocks
-import StarlingEVM
 package import StarlingExecution
 package import StarlingJSONRPC
 package import StarlingPrimitives

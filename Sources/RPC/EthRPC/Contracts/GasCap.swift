@@ -1,4 +1,3 @@
-import StarlingBlocks
 import StarlingEVM
 import StarlingExecution
 

@@ -1,5 +1,4 @@
 import StarlingApplications
-import StarlingEthRuntime
 import StarlingExecution
 package import StarlingJSONRPC
 import StarlingPlugins

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingExecution
 import StarlingJSONRPC
 import StarlingKeyValue
 import StarlingPrimitives

@@ -1,6 +1,4 @@
 import StarlingBlocks
-import StarlingEthCrypto
-import StarlingEthRuntime
 import StarlingExecution
 import StarlingJSONRPC
 import StarlingPlugins

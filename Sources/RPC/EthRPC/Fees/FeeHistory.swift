@@ -1,6 +1,5 @@
 import Foundation
 import StarlingBlocks
-import StarlingExecution
 import StarlingJSONRPC
 import StarlingKeyValue
 import StarlingPrimitives

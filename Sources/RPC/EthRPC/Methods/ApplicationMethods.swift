@@ -1,5 +1,4 @@
 import StarlingApplications
-import StarlingBlocks
 import StarlingExecution
 package import StarlingJSONRPC
 import StarlingPrimitives

@@ -1,7 +1,5 @@
-import StarlingBlocks
 package import StarlingJSONRPC
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingStorage
 
 extension RPCMethod {

@@ -2,7 +2,6 @@ import StarlingBlocks
 import StarlingEthNode
 package import StarlingJSONRPC
 import StarlingSansIO
-import StarlingStorage
 import StarlingSync
 
 extension JSON {

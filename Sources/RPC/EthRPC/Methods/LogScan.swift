@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingJSONRPC
 import StarlingKeyValue
-import StarlingPrimitives
 import StarlingStorage
 
 /// The search of eth_getLogs. Only the logs that `LogIndex` finds are read.

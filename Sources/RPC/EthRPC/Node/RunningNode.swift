@@ -1,5 +1,4 @@
 package import StarlingBlocks
-import StarlingDevP2P
 import StarlingEngines
 package import StarlingEthNode
 import StarlingEthRuntime

@@ -1,8 +1,5 @@
 import StarlingBlocks
-import StarlingExecution
 import StarlingJSONRPC
-import StarlingPrimitives
-import StarlingStorage
 
 /// Executes `eth_simulateV1` as go-ethereum does: it builds blocks of calls on top of a block's state.
 ///

@@ -2,7 +2,6 @@ import StarlingBlocks
 import StarlingJSONRPC
 import StarlingKeyValue
 import StarlingPrimitives
-import StarlingStorage
 
 /// Builds the subscription notifications for a range of blocks.
 struct ChainNews: Sendable {

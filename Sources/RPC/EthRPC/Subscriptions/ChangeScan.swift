@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingJSONRPC
 import StarlingKeyValue
-import StarlingStorage
 
 /// Computes the result of `eth_getFilterChanges` for a block filter or a log filter.
 struct ChangeScan: Scan {

@@ -1,5 +1,4 @@
 import StarlingJSONRPC
-import StarlingPrimitives
 import Synchronization
 
 /// A filter that a client polls with `eth_getFilterChanges`.

@@ -1,7 +1,6 @@
 import StarlingEthNode
 import StarlingHTTP
 package import StarlingJSONRPC
-import StarlingPrimitives
 
 extension RPCMethod {
     /// The methods for subscriptions and polled filters.

@@ -1,5 +1,4 @@
 import NIOCore
-import StarlingSansIO
 
 /// The memory use of one persistent connection.
 ///

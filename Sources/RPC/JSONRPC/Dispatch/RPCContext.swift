@@ -1,10 +1,7 @@
 import StarlingApplications
-import StarlingBlocks
 package import StarlingEthNode
-import StarlingExecution
 package import StarlingHTTP
 package import StarlingNodeCore
-import StarlingPrimitives
 package import StarlingSansIO
 import StarlingSync
 

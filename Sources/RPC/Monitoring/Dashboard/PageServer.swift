@@ -2,7 +2,6 @@ import Logging
 import NIOHTTP1
 package import StarlingHTTP
 import StarlingJSONRPC
-import StarlingSansIO
 
 /// Serves the dashboard on loopback for a process that supervises several nodes, such as a cluster.
 ///

@@ -1,7 +1,6 @@
 import StarlingJSONRPC
 import StarlingNodeCore
 import StarlingPeerBook
-import StarlingPrimitives
 
 extension NodeAccess {
     /// Parses a node or an address range. The ID of a known node may be abbreviated, as it is in the log.

@@ -1,7 +1,6 @@
 import StarlingEthCrypto
 import StarlingEthNode
 import StarlingJSONRPC
-import StarlingNodeRecord
 import StarlingPrimitives
 
 extension SigningStatus {

@@ -1,8 +1,6 @@
-import StarlingAdmission
 import StarlingBlocks
 import StarlingDiscovery
 import StarlingEthNode
-import StarlingEthRuntime
 import StarlingGossip
 package import StarlingJSONRPC
 import StarlingNodeCore

@@ -2,11 +2,9 @@ import StarlingBlocks
 package import StarlingEthNode
 package import StarlingJSONRPC
 import StarlingKeyValue
-import StarlingNAT
 package import StarlingNodeCore
 package import StarlingSansIO
 import StarlingStorage
-import StarlingSync
 
 // The query and the response of `GET /health`.
 extension HealthCheck {

@@ -2,7 +2,6 @@ package import Logging
 import NIOHTTP1
 package import StarlingHTTP
 package import StarlingJSONRPC
-import StarlingSansIO
 
 /// Serves the metrics and the health check on a separate port, which can be exposed without exposing JSON-RPC.
 ///

@@ -2,7 +2,6 @@ import StarlingBlocks
 import StarlingEthRPC
 import StarlingExecution
 import StarlingJSONRPC
-import StarlingPrimitives
 
 /// A JSON array with the traces of whole blocks, within one response's size limit.
 struct TraceList {
