@@ -29,7 +29,7 @@ TOLERANCE = 0.03
 PATHS = {
     "frames sealed and opened": ("gossip", ["PeerConnection.send(_:now:)", "PeerConnection.receive(_:now:)"]),
     "discovery's datagrams": ("gossip", ["NodeDiscovery.receive(_:from:now:)"]),
-    "transactions checked": ("gossip", ["AdmissionJob.run()"]),
+    "transactions checked": ("gossip", ["AdmissionJob.run(on:)", "AdmissionJob.takeSnapshot()"]),
     "transactions pooled and gossiped": (
         "gossip",
         ["Transactions.checked(_:index:_:)", "TransactionGossip.receivedTransactions(_:from:pool:now:)"],

@@ -5,7 +5,7 @@ import StarlingSansIO
 package struct TransferProgress: Sendable {
     /// The minimum rate that counts as progress. A slower peer counts as silent.
     package static let minBytesPerSecond: Double = 1_024
-    /// The time after the latest progress during which requests do not time out, subject to the limit below.
+    /// The time after the latest progress during which requests do not time out, within the download scheduler's limits.
     package static let grace: Duration = .seconds(5)
     /// The number of timeouts for which a silent peer is excused while other peers' slow transfers may be saturating
     /// this node's downlink.
