@@ -93,6 +93,14 @@ struct SigningGateTests {
         }
     }
 
+    @Test func onlyInstantFinalityCountsASealOnAnothersBlock() throws {
+        let network = try Network()
+        let key = DevAccounts.signer(0)
+        let clique = try #require(CliqueRules(chainConfig: Genesis.devnet(signers: [key], timestamp: 1).config))
+        #expect(network.validator.chain.configuration.rules.isSigned(network.final.header, by: key, needsProof: false))
+        #expect(!clique.isSigned(network.final.header, by: key, needsProof: false))
+    }
+
     @Test func anOrdinaryRestartNeedsNoPeer() throws {
         let network = try Network()
         try network.start()

@@ -76,6 +76,13 @@ struct RuleTests {
         #expect(isOpen)
     }
 
+    @Test func aSealFromTheFirstSecondIsNotTakenForAnOldOne() throws {
+        machine.isFinalAtOnce = false
+        try machine.start(at: 200)
+        try add(at: 200, signers: [0])
+        #expect(isOpen)
+    }
+
     @Test(arguments: [[], [1]]) func aLateReportOfItsNodeIDCountsUntilAPeerHasItsBlocks(peers: [Int]) throws {
         try restart()
         try machine.sign(at: 210)

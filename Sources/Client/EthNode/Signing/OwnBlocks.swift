@@ -47,9 +47,8 @@ struct OwnBlocks: Sendable {
     /// Whether neither the record nor this node's work covers a block.
     func lacks(_ header: Header) -> Bool { header.number > floor && !blocks.contains(Content(header)) }
 
-    /// Whether a block was made after the start.
-    func isNew(_ block: SigningRule.Head, now: Instant, unixTime: UInt64) -> Bool {
-        // Derived from the monotonic clock, so that it follows corrections of the wall clock.
-        block.isNewer(than: unixTime - min(unixTime, UInt64(clamping: (now - start).components.seconds)))
+    /// The Unix time of the start. It is derived from the monotonic clock, so that it follows corrections of the wall clock.
+    func startTime(now: Instant, unixTime: UInt64) -> UInt64 {
+        unixTime - min(unixTime, UInt64(clamping: (now - start).components.seconds))
     }
 }

@@ -149,23 +149,22 @@ package struct SigningGate: Sendable {
     package mutating func inspect(_ header: Header, now: Instant, unixTime: UInt64, isSigned: (Bool) -> Bool) {
         guard let record, !record.isLocked else { return }
         let block = header.signingHead
-        let isNew = ownBlocks.isNew(block, now: now, unixTime: unixTime)
+        let start = ownBlocks.startTime(now: now, unixTime: unixTime)
         // Without instant finality, a second block for a height is an ordinary reorg.
-        if isNew, isFinalAtOnce, ownBlocks.lacks(header), isSigned(true) {
+        if block.isNewer(than: start), isFinalAtOnce, ownBlocks.lacks(header), isSigned(true) {
             suspend(since: block.timestamp, foreignBlock: block.number)
         } else if record.awaited == .newBlock {
             // Only a block without this key's signature may end the wait for the other validators.
             if block.isNewer(than: record.since), isSigned(false) { suspend(since: block.timestamp) }
-        } else if !isNew, ownBlocks.lacks(header), isSigned(false) {
+        } else if block.timestamp < start, ownBlocks.lacks(header), isSigned(false) {
             suspend(since: unixTime)
         }
     }
 
     /// Suspends the validator if a block that isn't in its chain, and has its key's signature, was made since the start.
     package mutating func inspect(conflicting block: SigningRule.Head, now: Instant, unixTime: UInt64) {
-        guard record?.isLocked == false, isFinalAtOnce, ownBlocks.isNew(block, now: now, unixTime: unixTime) else {
-            return
-        }
+        let start = ownBlocks.startTime(now: now, unixTime: unixTime)
+        guard record?.isLocked == false, isFinalAtOnce, block.isNewer(than: start) else { return }
         suspend(since: block.timestamp, foreignBlock: block.number)
     }
 

@@ -110,8 +110,10 @@ extension Header {
 }
 
 extension ConsensusRules {
-    /// Whether a key has sealed a block. Without `needsProof`, being the author of a block without BFT seals counts too.
+    /// Whether a key has signed a block that its node had built or judged. Without `needsProof`, being its author suffices.
     func isSigned(_ header: Header, by key: Address, needsProof: Bool) -> Bool {
-        header.bft == nil ? !needsProof && (try? author(of: header)) == key : header.bftSealers.contains(key)
+        // Without instant finality, an engine may seal others' blocks without judging them.
+        guard (try? author(of: header)) == key || isFinalAtOnce else { return false }
+        return header.bft == nil ? !needsProof && (try? author(of: header)) == key : header.bftSealers.contains(key)
     }
 }
