@@ -110,10 +110,13 @@ extension Header {
 }
 
 extension ConsensusRules {
-    /// Whether a key has signed a block that its node had built or judged. Without `needsProof`, being its author suffices.
+    /// Whether a key has signed a block that its node had built or judged.
+    ///
+    /// - Parameter needsProof: whether only a BFT seal counts. Otherwise the author of a block without such seals counts too.
     func isSigned(_ header: Header, by key: Address, needsProof: Bool) -> Bool {
+        var isAuthor: Bool { (try? author(of: header)) == key }
+        guard header.bft != nil else { return !needsProof && isAuthor }
         // Without instant finality, an engine may seal others' blocks without judging them.
-        guard (try? author(of: header)) == key || isFinalAtOnce else { return false }
-        return header.bft == nil ? !needsProof && (try? author(of: header)) == key : header.bftSealers.contains(key)
+        return (isFinalAtOnce || isAuthor) && header.bftSealers.contains(key)
     }
 }
