@@ -27,16 +27,9 @@ extension EthNode {
         }
     }
 
-    /// Checked submissions arrive one per call. Notifying the engine of one needs no poll, unless it makes a request.
-    private mutating func submit(_ submission: Submission) {
-        let polling: BlockPolling = node.polling
-        transactions.submit(submission, &node)
-        if case .checked = submission.kind, !node.hosts.consensus.chain.hasRequests { node.polling = polling }
-    }
-
     private mutating func handle(_ command: ChainCommand) {
         switch command {
-        case .submit(let submission): submit(submission)
+        case .submit(let submission): transactions.submit(submission, &node)
         case .request(_, let receiver) where chain.isClosed: node.reply(nil, to: receiver)
         case .request(let request, let receiver): handle(request, from: .external(receiver))
         case .call(let call): node.notifyConsensus(.called(call), transactions.pool)

@@ -23,7 +23,6 @@ struct BlockPolling: Sendable {
         // The resulting events and job results are recorded separately.
         case .received, .jobCompleted: require(if: isClockSet)
         case .deadlineReached: require(if: isClockSet || isDue(now: now))
-        case .commandReceived(let payload): require(if: isClockSet || !Self.isCheckedSubmission(payload))
         default: require()
         }
     }
@@ -50,13 +49,6 @@ struct BlockPolling: Sendable {
     ///
     /// - Parameter isDrained: false if effects remain, so that the next call must poll again.
     mutating func finish(deadline: Instant?, isDrained: Bool) { (self.deadline, isNeeded) = (deadline, !isDrained) }
-
-    private static func isCheckedSubmission(_ payload: any Sendable) -> Bool {
-        guard type(of: payload) == ChainCommand.self, case .submit(let submission)? = payload as? ChainCommand,
-            case .checked = submission.kind
-        else { return false }
-        return true
-    }
 
     private mutating func require(if condition: Bool = true) { isNeeded = isNeeded || condition }
 }
