@@ -135,6 +135,8 @@ public actor RPCServer {
         options.maxBatchCount = 2_000
         options.maxResponseBytes = 128 << 20
         options.maxConnections = min(options.maxConnections, 64)
+        // The chain depends on the consensus client, so its reads don't yield to the machine's other work.
+        options.work.scans.isPolite = false
         self.init(
             node: node, host: host, port: port, options: options, table: RPCMethod.enginePort,
             engine: Engine(node, secret: secret), logger: logger, onPause: onPause, onFull: {})

@@ -65,12 +65,12 @@ package final class CallThreads: Sendable {
 
     private let time: Duration
     private let trialTime: Duration
-    /// Whether the threads run at a lower priority than the rest of the node.
     private let isPolite: Bool
     private let state: Mutex<State>
 
-    package init(_ share: WorkLimits.Share, maxWaitingBytes: Int, isPolite: Bool = false) {
-        (time, self.isPolite) = (share.time, isPolite)
+    package init(_ share: WorkLimits.Share, maxWaitingBytes: Int) {
+        time = share.time
+        isPolite = share.isPolite
         trialTime = share.trialTime
         state = Mutex(State(queue: CallQueue(threads: share.threads, maxBytes: maxWaitingBytes)))
     }

@@ -26,12 +26,14 @@ package struct WorkLimits: Sendable {
         package var time: Duration
         /// The time limit of a trial (see `CallQueue`); zero disables trials.
         package var trialTime: Duration = .zero
+        /// Whether the threads run at a lower priority than the rest of the node.
+        package var isPolite: Bool = false
     }
 
     package var lookups = Share(threads: 2, time: .seconds(10))
-    package var scans = Share(threads: 2, time: .seconds(30))
+    package var scans = Share(threads: 2, time: .seconds(30), isPolite: true)
     /// These threads are CPU-bound, so more of them would only slow down the node.
-    package var contracts = Share(threads: 2, time: .seconds(30), trialTime: .milliseconds(250))
+    package var contracts = Share(threads: 2, time: .seconds(30), trialTime: .milliseconds(250), isPolite: true)
     /// These threads mostly wait for an external plugin.
     package var executions = Share(threads: 6, time: .seconds(30))
     package var monitoring = Share(threads: 1, time: .seconds(10))
@@ -59,8 +61,8 @@ package final class Workers: Sendable {
     package init(_ limits: WorkLimits) {
         points = CallThreads(limits.lookups, maxWaitingBytes: limits.maxWaitingBytes)
         lookups = CallThreads(limits.lookups, maxWaitingBytes: limits.maxWaitingBytes)
-        scans = CallThreads(limits.scans, maxWaitingBytes: limits.maxWaitingBytes, isPolite: true)
-        contracts = CallThreads(limits.contracts, maxWaitingBytes: limits.maxWaitingBytes, isPolite: true)
+        scans = CallThreads(limits.scans, maxWaitingBytes: limits.maxWaitingBytes)
+        contracts = CallThreads(limits.contracts, maxWaitingBytes: limits.maxWaitingBytes)
         executions = CallThreads(limits.executions, maxWaitingBytes: limits.maxWaitingBytes)
         monitoring = CallThreads(limits.monitoring, maxWaitingBytes: limits.maxWaitingBytes)
         events = CallThreads(limits.events, maxWaitingBytes: limits.maxWaitingBytes)
