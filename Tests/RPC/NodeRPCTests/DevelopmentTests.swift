@@ -183,6 +183,35 @@ struct DevelopmentTests {
         }
     }
 
+    @Test(.timeLimit(.minutes(1)), arguments: ["eth_sendTransaction", "eth_sendUnsignedTransaction"])
+    func aParkedTransactionSurvivesTheDropOfAnotherAndARevert(method: String) async throws {
+        try await DevelopmentFixture.run { dev in
+            let sender = method == "eth_sendTransaction" ? DevelopmentFixture.bob : Address(UInt256(0xbeef))
+            let funds = "'\(sender)','0xffffffffffffffffff'"
+            func status(_ hash: String) async throws -> String? {
+                try await dev.call("starling_transactionStatus", "'\(hash)'")["status"]?.string
+            }
+            try await dev.call("evm_setAutomine", "false")
+            try await dev.call("anvil_setBalance", funds)
+            let parked = try await dev.text(method, "{'from':'\(sender)','to':'\(sender)'}")
+            let other = try await dev.send()
+            try await dev.call("anvil_setBalance", "'\(sender)','0x0'")
+            #expect(try await status(parked) == "parked")
+
+            let snapshot = try await dev.text("evm_snapshot")
+            #expect(try await dev.call("anvil_dropTransaction", "'\(other)'") == .bool(true))
+            #expect(try await status(parked) == "parked")
+            #expect(try await dev.call("anvil_dropTransaction", "'\(parked)'") == .bool(true))
+            #expect(try await dev.call("eth_getTransactionByHash", "'\(parked)'") == .null)
+
+            try await dev.call("evm_revert", "'\(snapshot)'")
+            #expect(try await status(parked) == "parked")
+            try await dev.call("anvil_setBalance", funds)
+            try await dev.call("evm_mine")
+            #expect(Set(try await dev.block()["transactions"]?.array?.map(\.string) ?? []) == [parked, other])
+        }
+    }
+
     @Test("what eth-ape and titanoboa take for granted", .timeLimit(.minutes(1)))
     func habits() async throws {
         try await Self.withChain { client in

@@ -9,6 +9,8 @@ package import StarlingStorage
 package indirect enum DevelopmentCommand: Sendable {
     /// Removes all transactions from the pool.
     case clearPool(ReplyTo<Void?>)
+    /// Removes some pooled or parked transactions.
+    case remove(Set<Hash32>, ReplyTo<Void?>)
     /// Makes the pool check transactions against the chosen limits, instead of those that follow from the head.
     case setLimits(ChosenLimits, ReplyTo<Void?>)
     /// Changes the chain. The reply is nil if the node stops before that.

@@ -1,4 +1,5 @@
 import StarlingEngines
+import StarlingGossip
 
 // The commands of a development chain's user.
 extension EthNode {
@@ -8,6 +9,11 @@ extension EthNode {
         case .clearPool(let receiver):
             guard isOpen else { return node.reply(nil, to: receiver) }
             transactions.clear(&node)
+            node.reply((), to: receiver)
+        case .remove(let hashes, let receiver):
+            guard isOpen else { return node.reply(nil, to: receiver) }
+            transactions.local.forget(hashes, in: &transactions.pool)
+            node.updateConsensusView(of: transactions.pool)
             node.reply((), to: receiver)
         case .setLimits(let limits, let receiver):
             guard isOpen else { return node.reply(nil, to: receiver) }

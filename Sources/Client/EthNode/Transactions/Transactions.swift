@@ -72,6 +72,7 @@ struct Transactions: Sendable {
             case .batch(isRestored: true):
                 local.track(transaction.transaction, sender: nil, now: node.now)
                 entry.origin = .journal(ticket: ticket, index: index)
+                if node.configuration.consensus is Development { entry.sender = transaction.transaction.unsignedSender }
             case .impersonated(let sender): entry.sender = sender
             // A transaction with a current check skips the queue, unless it would overtake other local transactions.
             case .checked(let check) where isLocalQueueEmpty && isCurrent(check, node):

@@ -56,6 +56,17 @@ package struct LocalTransactions: Sendable {
         mined.clearLocals()
     }
 
+    /// Removes pooled and parked transactions without a report, as if they had never been submitted.
+    package mutating func forget(_ hashes: Set<Hash32>, in pool: inout TransactionPool) {
+        for sender in Set(hashes.compactMap { pool[$0]?.sender }).sorted() {
+            _ = pool.prune(sender) { $0.removeAll { hashes.contains($0.hash) } }
+        }
+        for hash in hashes {
+            active[hash] = nil
+            parked.remove(hash)
+        }
+    }
+
     // MARK: Queries
 
     package var minedWithSidecars: [PooledTransaction] { mined.withSidecars }

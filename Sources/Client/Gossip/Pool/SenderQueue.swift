@@ -117,7 +117,8 @@ struct SenderQueue: Sendable {
         return removed
     }
 
-    private mutating func removeAll(where isOut: (PoolEntry) -> Bool) -> [PoolEntry] {
+    /// Removes and returns the transactions that match.
+    mutating func removeAll(where isOut: (PoolEntry) -> Bool) -> [PoolEntry] {
         let removed = transactions.filter(isOut)
         if !removed.isEmpty {
             transactions.removeAll(where: isOut)

@@ -1,6 +1,5 @@
 import StarlingBlocks
 import StarlingEthNode
-import StarlingGossip
 package import StarlingJSONRPC
 import StarlingKeyValue
 package import StarlingPrimitives
@@ -10,7 +9,7 @@ import StarlingStorage
 struct DevelopmentSnapshot {
     let id: UInt64
     let store: any KeyValueReader
-    let pool: [PoolEntry]
+    let pool: [PooledTransaction]
     let settings: BlockSettings
     /// The system time at which it was taken.
     let time: Int64
@@ -33,7 +32,8 @@ extension DevelopmentChain {
         }
         let snapshot: DevelopmentSnapshot = DevelopmentSnapshot(
             id: lastSnapshot + 1, store: try node.read { (chain) throws(StorageError) in try chain.store.snapshot() },
-            pool: try await node.pooled(), settings: settings, time: Self.now, head: head.id, ancestor: head.id)
+            pool: try await node.waiting().map(\.pooled), settings: settings, time: Self.now, head: head.id,
+            ancestor: head.id)
         snapshots.append(snapshot)
         lastSnapshot = snapshot.id
         return snapshot.id

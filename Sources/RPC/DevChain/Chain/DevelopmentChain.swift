@@ -177,9 +177,9 @@ package actor DevelopmentChain: DevelopmentControl {
         throw .failed("\(skipped.error)")
     }
 
-    /// Removes transactions from the pool, and returns whether there were any.
+    /// Removes pooled and parked transactions, and returns whether there were any.
     @discardableResult
-    func drop(where isDropped: @Sendable (PoolEntry) -> Bool) async throws(RPCError) -> Bool {
+    func drop(where isDropped: @Sendable (WaitingTransaction) -> Bool) async throws(RPCError) -> Bool {
         await lock()
         defer { unlock() }
         return try await node.remove(where: isDropped)

@@ -50,17 +50,13 @@ struct DevelopmentNode: Sendable {
 
     /// Undoes a submission, which is safe because the chain has no peers.
     func withdraw(_ accepted: AcceptedTransaction) async throws(RPCError) {
-        try await remove(restoring: accepted.replaced) { $0.hash == accepted.hash }
+        try await remove([accepted.hash], restoring: accepted.replaced.map { [$0.pooled] } ?? [])
     }
 
-    /// All transactions of the pool, in the order of their arrival.
-    func pooled() async throws(RPCError) -> [PoolEntry] {
-        try await readPool { pool in
-            let entries: [PoolEntry] = pool.senders.flatMap { (sender) -> [PoolEntry] in
-                let transactions = pool.transactions(of: sender)
-                return Array(transactions.ready) + transactions.queued
-            }
-            return entries.sorted { $0.sequence < $1.sequence }
+    /// The pooled and parked transactions.
+    func waiting() async throws(RPCError) -> [WaitingTransaction] {
+        try await asking { () async throws(NodeServiceError) in
+            try await service.chain { WaitingTransaction.all(in: PoolView(of: $0)) }
         }
     }
 
@@ -80,38 +76,24 @@ struct DevelopmentNode: Sendable {
         return try await readPool { $0.readyCount == 0 }
     }
 
-    /// Removes transactions from the pool, and returns whether there were any.
-    ///
-    /// - Parameter replaced: the transaction that a removed one has replaced, which returns to the pool.
-    @discardableResult
-    func remove(restoring replaced: PoolEntry? = nil, where isRemoved: @Sendable (PoolEntry) -> Bool)
-        async throws(RPCError) -> Bool
-    {
-        let entries: [PoolEntry] = try await pooled()
-        var kept: [PoolEntry] = entries.filter { !isRemoved($0) }
-        guard kept.count < entries.count else { return false }
-        if let replaced { kept.insert(replaced, at: kept.count { $0.sequence < replaced.sequence }) }
-        try await clearPool()
-        await resubmit(kept)
+    /// Removes pooled and parked transactions, and returns whether there were any.
+    func remove(where isRemoved: @Sendable (WaitingTransaction) -> Bool) async throws(RPCError) -> Bool {
+        let hashes = Set(try await waiting().filter(isRemoved).map(\.hash))
+        if !hashes.isEmpty { try await remove(hashes) }
+        return !hashes.isEmpty
+    }
+
+    /// - Parameter replaced: the transactions that the removed ones have replaced, which return to the pool.
+    private func remove(_ hashes: Set<Hash32>, restoring replaced: [PooledTransaction] = []) async throws(RPCError) {
+        try await asking { () async throws(NodeServiceError) in
+            try await service.develop { .remove(hashes, $0) }
+            try await service.restore(replaced)
+        }
         await pruneJournal()
-        return true
     }
 
     func clearPool() async throws(RPCError) {
         try await asking { () async throws(NodeServiceError) in try await service.develop { .clearPool($0) } }
-    }
-
-    /// Adds transactions that were in the pool before. Those that have become invalid are left out.
-    private func resubmit(_ entries: [PoolEntry]) async {
-        // Each sender's transactions are resubmitted in nonce order, because the pool has less capacity for queued
-        // ones.
-        var bySender: [Address: [PoolEntry]] = Dictionary(grouping: entries, by: \.sender).mapValues { own in
-            own.sorted { $0.transaction.nonce > $1.transaction.nonce }
-        }
-        for sender in entries.map(\.sender) {
-            guard let entry = bySender[sender]?.popLast() else { continue }
-            _ = try? await service.submit(entry.pooled, from: sender)
-        }
     }
 
     func setLimits(_ limits: ChosenLimits) async throws(RPCError) {
@@ -128,17 +110,7 @@ struct DevelopmentNode: Sendable {
 
     /// Resubmits the transactions that were pending when the node stopped, in the order of their arrival.
     func restorePool() async throws(NodeServiceError) {
-        var signed: [PooledTransaction] = []
-        for transaction in await journal?.transactions() ?? [] {
-            guard let sender = transaction.transaction.unsignedSender else {
-                signed.append(transaction)
-                continue
-            }
-            try await service.restore(exchange(&signed, with: []))
-            // It fails if the transaction was mined.
-            _ = try? await service.submit(transaction, from: sender)
-        }
-        try await service.restore(signed)
+        try await service.restore(journal?.transactions() ?? [])
         await pruneJournal()
     }
 
@@ -156,9 +128,9 @@ struct DevelopmentNode: Sendable {
     }
 
     /// Fills the empty pool with a snapshot's transactions, which replace those in the journal.
-    func refillPool(with entries: [PoolEntry]) async throws(RPCError) {
-        await resubmit(entries)
-        do throws(JournalError) { try await write(entries.map(\.pooled))?.wait() } catch {
+    func refillPool(with transactions: [PooledTransaction]) async throws(RPCError) {
+        try await asking { () async throws(NodeServiceError) in try await service.restore(transactions) }
+        do throws(JournalError) { try await write(transactions)?.wait() } catch {
             throw .failed("the snapshot is restored, but its pending transactions can't be stored: \(error)")
         }
         await pruneJournal()
