@@ -6,8 +6,10 @@ import NIOPosix
 /// These loops are separate from the peers', so clients can't delay the node's networking.
 package final class ServerLoop: TaskExecutor {
     /// Shared by all servers of the process, and never shut down, so a task can outlive its server.
+    ///
+    /// A loop does most of a short call's work, so a single one would leave a small machine's second core idle.
     static let group: MultiThreadedEventLoopGroup = MultiThreadedEventLoopGroup(
-        numberOfThreads: min(4, max(1, System.coreCount / 2)))
+        numberOfThreads: min(4, max(2, System.coreCount / 2)))
 
     /// Whether the current thread is one of the servers' event loops.
     package static var isCurrent: Bool { group.makeIterator().contains { $0.inEventLoop } }
