@@ -37,6 +37,14 @@ class Runs(unittest.TestCase):
         self.summary = output.getvalue()
         return [result.status for result in results]
 
+    def test_the_summary_has_the_output_that_follows_an_error(self):
+        self.run_parts(self.part("docs", "seq 100; echo 'page.md:3: error: exit status 1'; echo 'the cause'; exit 1"))
+        self.assertRegex(self.summary, r"(?s)page.md:3: error.*the cause")
+
+    def test_a_compiler_that_resets_its_niceness_still_yields_to_tests(self):
+        script = "import os; os.geteuid() or os.setpriority(os.PRIO_PROCESS, 0, 0); print(os.sched_getscheduler(0))"
+        self.assertEqual(int(subprocess.check_output([*builds.LOW_PRIORITY, sys.executable, "-c", script])), os.SCHED_IDLE)
+
     def test_the_summary_has_the_failed_expectation_of_a_long_log(self):
         script = "echo '✘ Test sum() recorded an issue at SumTests.swift:3:5'; echo '↳ the sum'; seq 10000; exit 1"
         self.assertEqual(self.run_parts(self.part("sums", script), self.part("other", "true")), [Status.FAILED, Status.PASSED])

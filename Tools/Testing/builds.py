@@ -14,8 +14,8 @@ from part import MIXED, ROOT, WAITS, Part
 PYTHON: str = str(ROOT / ".build/interop-python/bin/python")
 # Emptied before each run.
 SCRATCH: Path = ROOT / ".build/test-scratch"
-# Compilers yield to tests, which have timeouts.
-LOW_PRIORITY: list[str] = ["nice", "-n", "19"]
+# Compilers yield to tests, which have timeouts. `nice` would have no effect: as root, SwiftPM resets it for its compilers.
+LOW_PRIORITY: list[str] = ["chrt", "--idle", "0"]
 
 
 def id_pattern(name: str) -> str:

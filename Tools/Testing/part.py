@@ -84,7 +84,7 @@ def evaluate(part: Part, exit_code: int, output: str) -> Result:
 
 
 def failure_lines(output: str) -> list[str]:
-    """Returns the failed expectations with their comments, or else the errors, or else the last lines."""
+    """Returns the failed expectations with their comments, or else the errors and the last lines."""
     issues = "".join(re.findall(r"(?m)^✘ .* recorded an issue.*\n(?:↳.*\n)*", output)).splitlines()
     errors = [line for line in output.splitlines() if re.search(r"(^|: )([Ff]atal )?error: ", line)]
-    return [line[:400] for line in dict.fromkeys(issues or errors or output.splitlines()[-25:])][:25]
+    return [line[:400] for line in dict.fromkeys(issues or errors + output.splitlines()[-25:])][:25]
