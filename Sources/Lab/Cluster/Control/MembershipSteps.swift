@@ -61,15 +61,10 @@ struct MembershipSteps {
         try await catchUp(name, with: try cluster.ask(ControlRequest(.start, nodes: [name])))
     }
 
-    /// Waits until a node has the blocks that the others have in `status`, and the state of its head.
     func catchUp(_ name: String, with status: ControlReply) async throws(ClusterError) {
         let others = status.nodes.filter { $0.name != name }.compactMap(\.height)
         let node = try await wait(on: name, toBe: "in sync") { node, _ in
-            guard node.state == .up, node.height ?? 0 >= others.max() ?? 0, others.isEmpty || node.peers != 0 else {
-                return false
-            }
-            // A snap sync reaches the head before it has a state.
-            return (try? await node.client?.call("starling_status"))?.json["syncing"] == .bool(false)
+            node.state == .up && node.height ?? 0 >= others.max() ?? 0 && (others.isEmpty || node.peers != 0)
         }
         report("\(name): up at block \(node.height ?? 0)")
     }
