@@ -183,10 +183,10 @@ struct DevelopmentTests {
         }
     }
 
-    @Test(.timeLimit(.minutes(1)), arguments: ["eth_sendTransaction", "eth_sendUnsignedTransaction"])
-    func aParkedTransactionSurvivesTheDropOfAnotherAndARevert(method: String) async throws {
+    @Test(.timeLimit(.minutes(1)), arguments: [DevelopmentFixture.bob, Address(UInt256(0xbeef)), Address()])
+    func aParkedTransactionSurvivesTheDropOfAnotherAndARevert(sender: Address) async throws {
         try await DevelopmentFixture.run { dev in
-            let sender = method == "eth_sendTransaction" ? DevelopmentFixture.bob : Address(UInt256(0xbeef))
+            let method = sender == DevelopmentFixture.bob ? "eth_sendTransaction" : "eth_sendUnsignedTransaction"
             let funds = "'\(sender)','0xffffffffffffffffff'"
             func status(_ hash: String) async throws -> String? {
                 try await dev.call("starling_transactionStatus", "'\(hash)'")["status"]?.string

@@ -18,8 +18,8 @@ extension LegacyTransaction {
 extension Transaction {
     /// The impersonated sender; nil for a signed transaction.
     ///
-    /// It isn't authenticated, so use it only for transactions that are already in the chain.
+    /// It isn't authenticated, so use it only for transactions that the node has already accepted.
     package var unsignedSender: Address? {
-        s.isZero && !r.isZero ? Address(r) : nil
+        s.isZero ? Address(r) : nil
     }
 }

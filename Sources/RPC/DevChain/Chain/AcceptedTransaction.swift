@@ -1,7 +1,6 @@
 import StarlingBlocks
 import StarlingEthRPC
 import StarlingEthRuntime
-import StarlingGossip
 import StarlingJSONRPC
 import StarlingPrimitives
 
@@ -10,8 +9,8 @@ struct AcceptedTransaction: Sendable {
     let transaction: PooledTransaction
     /// The pool's response: the hash, or "already known".
     let result: Result<Hash32, SubmissionError>
-    /// The transaction that it has replaced in the pool.
-    let replaced: PoolEntry?
+    /// The pooled or parked transaction that it has replaced.
+    let replaced: PooledTransaction?
     /// Nil if the transaction is mined, or the chain is in memory.
     var sync: SyncRound?
 

@@ -21,7 +21,7 @@ struct DevelopmentNode: Sendable {
 
     /// - Parameter sender: the impersonated sender; nil to recover the sender from the signature.
     func submit(_ pooled: PooledTransaction, from sender: Address?) async throws(RPCError) -> AcceptedTransaction {
-        let rival: PoolEntry? = try await rival(of: pooled.transaction, from: sender)
+        let rival: PooledTransaction? = try await rival(of: pooled.transaction, from: sender)
         var result: Result<Hash32, SubmissionError> = .success(pooled.hash)
         do throws(SubmissionError) {
             if let sender {
@@ -36,28 +36,29 @@ struct DevelopmentNode: Sendable {
         return AcceptedTransaction(transaction: pooled, result: result, replaced: rival)
     }
 
-    /// Returns the pool's transaction with the same sender and nonce.
-    private func rival(of transaction: Transaction, from sender: Address?) async throws(RPCError) -> PoolEntry? {
-        // Recovering the sender is slow, so it must not block the node, and is skipped if the pool is empty.
-        guard try await readPool({ $0.count > 0 }), let sender = sender ?? (try? transaction.sender()) else {
-            return nil
-        }
-        return try await readPool { pool in
-            let own = pool.transactions(of: sender)
-            return (own.ready + own.queued).first { $0.transaction.nonce == transaction.nonce }
+    /// Returns the pooled or parked transaction with the same sender and nonce.
+    private func rival(
+        of transaction: Transaction, from sender: Address?
+    ) async throws(RPCError) -> PooledTransaction? {
+        // Recovering the sender is slow, so it must not block the node, and is skipped if no transaction waits.
+        guard try await readView({ $0.pool.count + $0.parked.count > 0 }),
+            let sender = sender ?? (try? transaction.sender())
+        else { return nil }
+        return try await readView { view in
+            let own = view.pool.transactions(of: sender)
+            let waiting = (own.ready + own.queued).map(\.transaction) + view.parked.transactions(of: sender)
+            return waiting.first { $0.nonce == transaction.nonce }.flatMap { view.pooled($0.hash) }
         }
     }
 
     /// Undoes a submission, which is safe because the chain has no peers.
     func withdraw(_ accepted: AcceptedTransaction) async throws(RPCError) {
-        try await remove([accepted.hash], restoring: accepted.replaced.map { [$0.pooled] } ?? [])
+        try await remove([accepted.hash], restoring: accepted.replaced.map { [$0] } ?? [])
     }
 
     /// The pooled and parked transactions.
     func waiting() async throws(RPCError) -> [WaitingTransaction] {
-        try await asking { () async throws(NodeServiceError) in
-            try await service.chain { WaitingTransaction.all(in: PoolView(of: $0)) }
-        }
+        try await readView { WaitingTransaction.all(in: $0) }
     }
 
     /// The transactions that the next block may include, the best first.
@@ -103,7 +104,11 @@ struct DevelopmentNode: Sendable {
     private func readPool<Value: Sendable>(
         _ body: @Sendable (TransactionPool) -> Value
     ) async throws(RPCError) -> Value {
-        try await asking { () async throws(NodeServiceError) in try await service.chain { body($0.transactionPool) } }
+        try await readView { body($0.pool) }
+    }
+
+    private func readView<Value: Sendable>(_ body: @Sendable (PoolView) -> Value) async throws(RPCError) -> Value {
+        try await asking { () async throws(NodeServiceError) in try await service.chain { body(PoolView(of: $0)) } }
     }
 
     // MARK: Journal
