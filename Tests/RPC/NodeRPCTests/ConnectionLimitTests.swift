@@ -51,12 +51,13 @@ struct ConnectionLimitTests {
                 channel.closeFuture.whenComplete { _ in continuation.yield() }
                 channels.append(channel)
             }
-            #expect(try await client.result("eth_chainId").string == "0x343a")
+            // Connections on different event loops are admitted in any order, so the call waits until all have been.
             var count = 0
             for await _ in ends {
                 count += 1
                 if count == 32 { break }
             }
+            #expect(try await client.result("eth_chainId").string == "0x343a")
             #expect(told.withLock { $0 } == 1)
         }
     }
