@@ -87,4 +87,4 @@ def failure_lines(output: str) -> list[str]:
     """Returns the failed expectations with their comments, or else the errors and the last lines."""
     issues = "".join(re.findall(r"(?m)^✘ .* recorded an issue.*\n(?:↳.*\n)*", output)).splitlines()
     errors = [line for line in output.splitlines() if re.search(r"(^|: )([Ff]atal )?error: ", line)]
-    return [line[:400] for line in dict.fromkeys(issues or errors + output.splitlines()[-25:])][:25]
+    return [line[:400] for line in dict.fromkeys(issues or errors[:10] + output.splitlines()[-25 + len(errors[:10]) :])][:25]
