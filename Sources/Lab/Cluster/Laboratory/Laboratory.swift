@@ -132,12 +132,15 @@ struct Laboratory {
         faults.expire(at: now)
         let disruptions = faults.disruptions
         let news = told.map { disruptions.news(since: $0, roster) } ?? []
+        // The signals come last, so that a change reaches all nodes at once, and none that it crashes or pauses.
+        var changed: [NodeProcess?] = []
+        defer { for process in changed { process?.send(FaultReceiver.signal) } }
         if told != disruptions {
             told = disruptions
             for (place, external) in externalNodes.enumerated() {
                 external.board.set(processFaults(of: roster.ownCount + place))
             }
-            try tell(members)
+            try writeFaults(for: members, changed: &changed)
         }
         let isAnySpared = layout.nodes.enumerated().contains { !$1.isRemoved && writtenFaults[$0]?.node.life != .wiped }
         for (index, node) in layout.nodes.enumerated() where !node.isRemoved {
@@ -168,10 +171,9 @@ struct Laboratory {
         return layout
     }
 
-    /// Writes every node's faults before it signals any node, so that a change reaches all at once.
-    private mutating func tell(_ members: [ClusterMember]) throws(ClusterError) {
-        var changed: [Int] = []
-        defer { for index in changed { members[index].process?.send(FaultReceiver.signal) } }
+    /// - Parameter changed: receives the processes of the nodes whose faults have changed.
+    private mutating func writeFaults(for members: [ClusterMember], changed: inout [NodeProcess?]) throws(ClusterError)
+    {
         for index in members.indices {
             let processFaults = processFaults(of: index)
             guard processFaults != writtenFaults[index] else { continue }
@@ -179,7 +181,7 @@ struct Laboratory {
             do { try FaultReceiver.leave(processFaults, in: layout.nodes[index].datadir) } catch {
                 throw .folder("\(error)")
             }
-            changed.append(index)
+            changed.append(members[index].process)
         }
     }
 
