@@ -71,8 +71,9 @@ func module(_ name: String, _ imports: String = "", publicOnly: Bool = false, ex
         swiftSettings: strict)
 }
 
-/// In a release build, only the code under test needs optimization.
-let testSettings: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+/// In a release build, only the code under test needs optimization. Tools/swiftpm explains the second option.
+let testSettings: [SwiftSetting] =
+    strict + [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))]
 
 /// A test target. List only the highest modules that it imports; their dependencies are available too.
 func tests(_ name: String, _ imports: String = "", publicOnly: Bool = false, exclude: [String] = []) -> Target {
