@@ -6,7 +6,6 @@ import Synchronization
 /// Performs the actions of a `RunMachine` on a cluster, in real time.
 ///
 /// Faults and node actions each have a task of their own, so that a node that is slow to respond delays no fault.
-/// A node action starts only after the faults that precede it have been applied.
 final class ClusterDriver: Sendable {
     private struct State {
         var machine: RunMachine
@@ -47,8 +46,7 @@ final class ClusterDriver: Sendable {
         async let performed: Void = performNodeActions()
         var told = withMachine(\.disruptions)
         repeat {
-            var nodeActions: [NodeAction] = []
-            for (second, disruptions) in takeChanges(at: (ContinuousClock.now - start).inSeconds, &nodeActions) {
+            for (second, disruptions) in takeChanges(at: (ContinuousClock.now - start).inSeconds) {
                 var request: ControlRequest = .init(.replace(disruptions))
                 // A playbook can only wipe the chain that it has created.
                 request.isForced = true
@@ -58,17 +56,12 @@ final class ClusterDriver: Sendable {
                 for line in disruptions.news(since: told, roster) { tell(line, second) }
                 told = disruptions
             }
-            state.withLock { $0.nodeActions += nodeActions }
         } while (try? await Task.sleep(for: Self.pollInterval)) != nil
         await performed
     }
 
     /// Applies the fault events that are due, and dispatches the state machine's actions.
-    ///
-    /// - Parameter nodeActions: receives the actions that must follow the returned changes.
-    private func takeChanges(
-        at now: Double, _ nodeActions: inout [NodeAction]
-    ) -> [(second: Double, disruptions: [Disruption])] {
+    private func takeChanges(at now: Double) -> [(second: Double, disruptions: [Disruption])] {
         state.withLock { state in
             var changes: [(second: Double, disruptions: [Disruption])] = []
             while true {
@@ -76,7 +69,7 @@ final class ClusterDriver: Sendable {
                     switch action {
                     case .schedule(let event, let at): state.queue.add(event, at: at)
                     case .disrupt(let disruptions, _): changes.append((now, disruptions))
-                    case .perform(let nodeAction): nodeActions.append(nodeAction)
+                    case .perform(let nodeAction): state.nodeActions.append(nodeAction)
                     case .endLoad: users?.endLoad()
                     }
                 }
