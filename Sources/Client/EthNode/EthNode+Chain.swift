@@ -23,7 +23,7 @@ extension EthNode {
         let isExecuted = work.isExecuted(postponesDownloads: postponed.downloads)
         let executor: (any BlockExecutor)? = chain.state.isFetched || !isExecuted ? nil : configuration.executor
         var importer = node.importer(executor: executor)
-        importer.mayLeaveState = configuration.trust != nil
+        importer.hasTrustedSource = configuration.trust != nil
         importer.mayLeaveFinalized = configuration.trust == .nobody && !node.rules.isFinalAtOnce
         importer.stateRecovery = chain.state.recovery(configuration, node.store)
         var updater = ChainUpdater(importer: importer, tip: chain.tip, now: node.unixTime)

@@ -31,10 +31,10 @@ package struct ChainImporter: Sendable {
     package let executor: (any BlockExecutor)?
     /// The consensus engine's input to fork choice: its `ChainPort.forkChoice`.
     package var forkChoice = ForkChoice()
-    /// Whether the chain may move to a branch that forks below the state history. Set it where a trusted source decides on the chain.
-    package var mayLeaveState: Bool = false
-    /// How the state reaches such a branch.
-    package var stateRecovery: StateRecovery = .download
+    /// Whether a trusted source, such as a consensus client, decides on the chain.
+    package var hasTrustedSource: Bool = false
+    /// How the state reaches a branch that forks below the state history; nil to refuse the blocks of such a branch.
+    package var stateRecovery: StateRecovery?
     /// Whether a consensus client may move the chain to a branch without the finalized block. A rewind to an ancestor
     /// may never remove that block.
     package var mayLeaveFinalized: Bool = false
@@ -57,7 +57,7 @@ package struct ChainImporter: Sendable {
     }
 
     /// Whether the state tables may be ahead of the chain (`StateLead`).
-    var allowsLead: Bool { mayLeaveState && executor != nil }
+    var allowsLead: Bool { hasTrustedSource && executor != nil }
 
     /// Returns the block that the state has reached, which is the head if the tables are ahead of it and may stay there.
     package func executedBlock() throws(StorageError) -> BlockID? {
@@ -109,7 +109,9 @@ package struct ChainImporter: Sendable {
     /// - Returns: as `importBlocks`.
     package func insert(_ block: Block, known: ImportKnowledge, now: Instant) -> ImportOutcome {
         var importer = ChainImporter(chain: chain, config: config, rules: rules.forTrustedSource, executor: executor)
-        (importer.mayLeaveState, importer.maxCachedState) = (mayLeaveState, maxCachedState)
+        importer.hasTrustedSource = hasTrustedSource
+        importer.stateRecovery = stateRecovery
+        importer.maxCachedState = maxCachedState
         let lead = Result { () throws(StateError) -> Bool in
             allowsLead ? try LeadStep.perform(before: block.header, known.pendingDiff, in: chain) : false
         }

@@ -227,13 +227,13 @@ struct ImportRun {
     /// Any other state is read from a snapshot, so that it can be kept.
     ///
     /// - Returns: nil if the state may still reach the block (`ChainImporter.advanceState`).
-    /// - Throws: `stateNotKept` if the block is too old.
+    /// - Throws: `stateNotKept` if the block is too old, and the importer has no `stateRecovery`.
     private func state(after block: ChainHead, isInTables: Bool) throws(ImportError.Reason) -> WorldState? {
         let reader = try reading { () throws(StorageError) in
             try StateReader(after: block.hash, in: isInTables ? chain.store : try chain.store.snapshot())
         }
         if let reader, !reader.isArchived { return WorldState(reader) }
-        guard try isWithinReach(block.number) || importer.mayLeaveState else {
+        guard try isWithinReach(block.number) || importer.stateRecovery != nil else {
             throw .execution(.stateNotKept(block.hash))
         }
         return nil
@@ -320,7 +320,7 @@ struct ImportRun {
         } catch {
             // The state catches up with an unexecuted block later, provided that it can return to the common ancestor.
             if case .notKept = error, diff == nil, let move {
-                if importer.mayLeaveState, !move.added.isEmpty { return }
+                if importer.stateRecovery != nil, !move.added.isEmpty { return }
                 if try isWithinReach(move.dropped.isEmpty ? .max : move.ancestor.number) { return }
             }
             throw .execution(ExecutionError(error))

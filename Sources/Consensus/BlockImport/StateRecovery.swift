@@ -25,7 +25,7 @@ struct Reexecution {
 
     /// Returns nil if the importer doesn't recover states by execution.
     init?(_ importer: ChainImporter) {
-        guard importer.executor != nil, case .reexecution(let genesis) = importer.stateRecovery else { return nil }
+        guard importer.executor != nil, case .reexecution(let genesis)? = importer.stateRecovery else { return nil }
         chain = importer.chain
         self.genesis = genesis
     }
@@ -103,7 +103,7 @@ extension StateRecovery {
 }
 
 extension ImportError {
-    /// The cause and the remedy if this error of `setHead` or `follow` is a refused reorg; nil otherwise.
+    /// The cause and the remedy if this error is a refused reorg; nil otherwise.
     package var reorgRefusal: String? {
         guard case .execution(.stateNotKept(let ancestor)) = reason, ancestor != hash else { return nil }
         return "a reorg that forks at block \(ancestor) is refused, because the blocks needed to compute its state "

@@ -72,7 +72,7 @@ struct ChainJob: Sendable {
         }
         recordSignedHeight(after: work, &result)
         result.state = Result(catching: importer.executedBlock)
-        if importer.mayLeaveState || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
+        if importer.hasTrustedSource || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
         if let head = result.outcome.newHead ?? (result.stateEnd == .atHead ? head : nil) {
             readAccounts(at: head, &result)
         }

@@ -213,6 +213,9 @@ struct ChainQueue: Sendable {
             }
         }
         if let number = result.outcome.abandonedFinalized { node.emit(.finalizedBlockAbandoned(number: number)) }
+        if case .download = work, let error = result.outcome.failure?.error, let why = error.reorgRefusal {
+            node.emit(.blockRejected(number: error.number, hash: error.hash, why: why))
+        }
         guard node.configuration.trust == nil, let found = result.outcome.conflict else { return }
         conflictSeen = node.unixTime
         guard conflict == nil else { return }

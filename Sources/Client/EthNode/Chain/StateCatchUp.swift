@@ -43,7 +43,7 @@ struct StateCatchUp: Sendable {
     /// Returns how to recover the state after a reorg that is deeper than the state history.
     func recovery(_ configuration: EthConfiguration, _ store: ChainStore) -> StateRecovery {
         let downloads = isUnfinished || configuration.sync == .snap && !isArchive(in: store)
-        return downloads || configuration.trust == nil ? .download : .reexecution(configuration.genesis)
+        return downloads ? .download : .reexecution(configuration.genesis)
     }
 
     /// Returns the numbers of the state's block and of the head; nil unless the state is catching up.

@@ -99,6 +99,45 @@ struct StateRuleTests {
         #expect(stage.node.ethNode.sync.downloads.pivot?.block.hash == rival.heads[13].hash)
     }
 
+    /// A node with 70 blocks and the shortest state history, whose peer has a longer branch from genesis.
+    private func outgrown(sync: SyncMode, historyStart: UInt64 = 0) throws -> (Stage, rival: Forge) {
+        let forge = try Forge(Forge.genesis(), blocks: 70)
+        let rival = try Forge(forge.genesis, blocks: 72, vanity: "rival")
+        try forge.store.pruneStates(keeping: 1)
+        if historyStart > 0 { _ = try forge.store.dropHistory(below: historyStart, limit: 70) }
+        var stage = try Stage(forge.genesis, store: forge.store.store) { $0.chain.sync = sync }
+        stage.servers[1] = (rival.store, 100)
+        try stage.join(1, sharing: [Stage.eth68], head: rival.heads.last)
+        stage.run(for: .seconds(4))
+        return (stage, rival)
+    }
+
+    @Test func aReorgBelowTheStateHistoryBeginsADownloadThatSurvivesARestart() throws {
+        let (stage, rival) = try outgrown(sync: .snap)
+        let store = stage.node.ethNode.chainStore.store
+        let restarted = try Stage(rival.genesis, store: store) { $0.chain.sync = .snap }
+        for node in [stage.node.ethNode, restarted.node.ethNode] {
+            #expect(node.status.head.hash == rival.heads[71].hash)
+            #expect(node.sync.downloads.pivot?.block.hash == rival.heads[63].hash)
+        }
+    }
+
+    @Test func withoutSnapSyncThatReorgIsExecutedFromGenesis() throws {
+        let (stage, rival) = try outgrown(sync: .full)
+        #expect(try stage.node.ethNode.chainStore.stateHead()?.block.hash == rival.heads[71].hash)
+        #expect(stage.head == 72 && stage.node.ethNode.status.sync == nil)
+    }
+
+    @Test func withPrunedBlocksThatReorgIsRefusedWithItsRemedy() throws {
+        let (stage, _) = try outgrown(sync: .full, historyStart: 5)
+        #expect(try stage.node.ethNode.chainStore.stateHead()?.block.hash == stage.node.ethNode.status.head.hash)
+        #expect(stage.head == 70 && stage.offences(of: 1).isEmpty)
+        let reasons: [String] = stage.events.compactMap {
+            if case .blockRejected(_, _, let why)? = $0.ofChain { why } else { nil }
+        }
+        #expect(reasons.first?.contains("--sync snap") == true)
+    }
+
     @Test func trustedBlocksThatArriveWithTheirBodiesGetTheirReceipts() throws {
         let forge = try Forge(Forge.genesis(), blocks: 100, transfers: 1)
         var genesis = forge.genesis

@@ -39,7 +39,7 @@ struct AncestorHashTests {
         let node = try CliqueFixture(signers: "AB", fork: .prague)
         try node.add(try branch(of: "X", count: 8))
         var importer = node.importer
-        importer.mayLeaveState = true
+        importer.hasTrustedSource = true
         var tip = ChainTip(head: try node.head(), finality: Finalities())
         for block in try branch(of: "Y", count: 6) {
             let update = ChainUpdater(importer: importer, tip: tip, now: node.now).perform(.insert(HandedBlock(block)))

@@ -99,7 +99,7 @@ struct KeptStateTests {
         let store = FaultyStore()
         let (node, plain) = (try CliqueFixture(signers: "AB", store: store), try CliqueFixture(signers: "AB"))
         var importer = node.importer
-        importer.mayLeaveState = true
+        importer.hasTrustedSource = true
         var tip = ChainTip(head: try node.head(), finality: Finalities())
         func perform(_ request: ChainRequest) {
             let update = ChainUpdater(importer: importer, tip: tip, now: node.now).perform(request)

@@ -20,7 +20,7 @@ struct PayloadBatchTests {
         init(maxCachedState: Int = 500_000) throws {
             node = try CliqueFixture(signers: "AB", store: store)
             importer = node.importer
-            importer.mayLeaveState = true
+            importer.hasTrustedSource = true
             importer.maxCachedState = maxCachedState
             tip = ChainTip(head: try node.head(), finality: Finalities())
         }

@@ -30,7 +30,7 @@ struct PrunedHeadChangeTests {
         for _ in 3...70 { try node.add(node.block(on: node.head(), by: "A")) }
         head = try node.head().hash
         importer = node.importer
-        importer.mayLeaveState = true
+        importer.hasTrustedSource = true
         importer.stateRecovery = .reexecution(node.genesis)
     }
 
@@ -89,6 +89,15 @@ struct PrunedHeadChangeTests {
         #expect(importer.advanceState(now: node.now).end == .lost(.otherBranch))
         #expect(importer.setHead(head, now: node.now).failure == nil)
         #expect(try node.balance("Q") == 2_000)
+    }
+
+    @Test(arguments: [false, true]) mutating func aLosingBranchLeavesTheStateAlone(recovers: Bool) throws {
+        try node.chain.pruneStates(keeping: 1)
+        importer.hasTrustedSource = false
+        importer.stateRecovery = recovers ? .download : nil
+        let outcome = importer.importBlocks(rival, now: node.now)
+        #expect(outcome.imported.count == (recovers ? rival.count : 0) && outcome.newHead == nil)
+        #expect(try node.chain.stateHead()?.block.hash == head && node.balance("Q") == 2_000)
     }
 
     @Test func aReorgToAShorterBranchEndsThePrunedRange() throws {

@@ -138,7 +138,8 @@ struct MissingDataTests {
         var importer = ChainImporter(
             chain: node.chain, config: config, rules: try #require(CliqueRules(chainConfig: config)),
             executor: EVMExecutor())
-        importer.mayLeaveState = true
+        importer.hasTrustedSource = true
+        importer.stateRecovery = .download
         let tip = ChainTip(head: try #require(try node.chain.head()), finality: Finalities())
         return ChainUpdater(importer: importer, tip: tip, now: now)
     }
