@@ -220,9 +220,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         switch operation {
         case .send(_, let peer, _): sendQueued(to: peer, &node)
         case .request(_, let peer, _):
-            if sessions[peer.connection]?.sentRequests[ticket] != nil {
-                node.send(MessageFrame(.cancel(id: ticket)), to: peer)
-            }
+            sessions[peer.connection]?.cancel(ticket, &node)
             sendQueued(to: peer, &node)
         case .receive(let name): inbox.removeReader(ticket, of: name.text)
         case .openStream(_, let peer, _): streams.abandonOpen(ticket, to: peer, &pending, &node)

@@ -41,18 +41,51 @@ struct SimulatedMessagingTests {
         #expect(try simulation.perform(.listPeers, at: client, within: .zero).peers.count == 1)
     }
 
-    @Test func abandonedRequestsKeepTheirSlotsUntilTheyAreAnswered() throws {
+    @Test func abandonedRequestsKeepTheirSlotsAtFirst() throws {
         let (client, server, peer) = try pair()
         simulation.setSide(1, of: server)
         simulation.block(from: 0, to: 1)
         for _ in 0...PeerSession.maxRequests {
-            #expect(throws: MessageError.timedOut(.milliseconds(100))) {
-                try peer.request(Add(left: 1, right: 1), timeout: .milliseconds(100))
+            #expect(throws: MessageError.timedOut(.milliseconds(50))) {
+                try peer.request(Add(left: 1, right: 1), timeout: .milliseconds(50))
             }
         }
         #expect(try state(of: client).sessions.values.map(\.sentRequests.count) == [PeerSession.maxRequests])
         simulation.heal()
         simulation.run(for: .seconds(10))
+        #expect(try peer.request(Add(left: 3, right: 4)) == 7)
+    }
+
+    /// A peer that ignores Cancel frames, and answers only the requests that are named `Add`.
+    private struct Forgetful: Capability {
+        typealias Message = MessageFrame
+        typealias Event = Never
+        static let name = CapabilityName("tested", version: 1)
+
+        func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+            node.send(MessageFrame(.credit(0, version: MessageFrame.version)), to: peer)
+        }
+
+        func received(_ message: MessageFrame, from peer: Peer, _ node: inout CapabilityContext<Self>) {
+            guard case .request(let id, let envelope) = message.body, envelope.name == "Add" else { return }
+            node.send(MessageFrame(.response(id: id, .response(7))), to: peer)
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func ignoredCancellationsFreeTheirSlotsOnceTheConnectionHasDrained(isCongested: Bool) throws {
+        let client = try simulation.add(MessageProtocol.tested)
+        let peer = try simulation.connect(client, to: try simulation.add(Forgetful()))
+        for _ in 0..<PeerSession.maxRequests {
+            #expect(throws: MessageError.timedOut(.milliseconds(10))) {
+                try peer.request(Unhandled(), timeout: .milliseconds(10))
+            }
+        }
+        if isCongested {
+            simulation.handle(.congested(peer.info.connection, true), at: client)
+            #expect(throws: MessageError.timedOut(.seconds(10))) { try peer.request(Add(left: 3, right: 4)) }
+            simulation.handle(.congested(peer.info.connection, false), at: client)
+        }
         #expect(try peer.request(Add(left: 3, right: 4)) == 7)
     }
 

@@ -49,9 +49,9 @@ extension MessageProtocol {
 
     private mutating func receiveResponse(_ id: UInt64, _ result: HandlerResult, from peer: Peer, _ node: inout Context)
     {
-        guard sessions[peer.connection]?.sentRequests.removeValue(forKey: id) != nil,
-            case .request(let request, _, _) = pending[id]
-        else { return }
+        guard sessions[peer.connection]?.answered(id) == true, case .request(let request, _, _) = pending[id] else {
+            return
+        }
         switch result.status {
         case .success:
             node.credit(.usefulResponse, to: peer, bytes: result.value.byteCount)

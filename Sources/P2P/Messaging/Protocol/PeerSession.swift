@@ -12,6 +12,8 @@ struct PeerSession: Sendable {
     static let maxRequests: Int = 16
     /// Requests wait above this many bytes in flight, so that 16 full responses fit in the connection's output too.
     static let maxRequestBytes: Int = 4 << 20
+    /// How long a cancelled request keeps its slot without a response.
+    static let cancelGrace: Duration = .seconds(1)
 
     let peer: Peer
     /// When to send this node's first Credit; nil once it is sent. No operation starts before it.
@@ -28,8 +30,10 @@ struct PeerSession: Sendable {
     var queuedStreams: Deque<UInt64> = []
     /// The number of requests in flight that the peer accepts.
     var requestLimit: Int = Self.maxRequests
-    /// The sizes of unanswered requests. Abandoned ones keep their slot, because they still occupy the connection.
+    /// The sizes of unanswered requests. Cancelled ones keep their slot while they may still occupy the connection.
     var sentRequests: [UInt64: Int] = [:]
+    /// The cancelled ones among them, oldest first, with the end of their `cancelGrace`.
+    var cancelled: Deque<(ticket: UInt64, expiry: Instant)> = []
     /// The type that this node has sent under each default name.
     var sentNames: [String: MessageName] = [:]
 
@@ -76,8 +80,7 @@ struct PeerSession: Sendable {
     mutating func sendRequests(_ pending: inout PendingOperations, _ node: inout Context) {
         while let ticket = queuedRequests.first {
             if case .request(let message, _, _) = pending[ticket] {
-                guard sentRequests.count < requestLimit, sentRequests.values.reduce(0, +) < Self.maxRequestBytes
-                else { return }
+                guard hasFreeSlot || reclaimSlots(&pending, &node) else { return }
                 do throws(MessageError) {
                     let envelope = try envelope(for: message)
                     sentRequests[ticket] = envelope.cost
@@ -88,6 +91,38 @@ struct PeerSession: Sendable {
             }
             queuedRequests.removeFirst()
         }
+    }
+
+    private var hasFreeSlot: Bool {
+        sentRequests.count < requestLimit && sentRequests.values.reduce(0, +) < Self.maxRequestBytes
+    }
+
+    /// Forgets the cancelled requests that have left the connection, and returns whether a slot is free then.
+    ///
+    /// The peer reads each Cancel before any later request, so its limit holds whether or not it has responded.
+    private mutating func reclaimSlots(_ pending: inout PendingOperations, _ node: inout Context) -> Bool {
+        while let (ticket, expiry) = cancelled.first, expiry <= node.now, !node.isTransferring(with: peer) {
+            cancelled.removeFirst()
+            sentRequests[ticket] = nil
+        }
+        if hasFreeSlot { return true }
+        if let expiry = cancelled.first?.expiry {
+            pending.retry(at: expiry > node.now ? expiry : node.now + Self.cancelGrace, &node)
+        }
+        return false
+    }
+
+    /// Cancels a request at the peer, if it was sent and is unanswered.
+    mutating func cancel(_ ticket: UInt64, _ node: inout Context) {
+        guard sentRequests[ticket] != nil else { return }
+        cancelled.append((ticket, node.now + Self.cancelGrace))
+        node.send(MessageFrame(.cancel(id: ticket)), to: peer)
+    }
+
+    /// Frees the slot of a request that has got its response. Returns false if it had none.
+    mutating func answered(_ ticket: UInt64) -> Bool {
+        cancelled.removeAll { $0.ticket == ticket }
+        return sentRequests.removeValue(forKey: ticket) != nil
     }
 
     /// Records that messages have left the inbox. Returns credit in batches, or at once if the sender has run out.
