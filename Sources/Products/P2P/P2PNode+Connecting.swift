@@ -98,6 +98,8 @@ extension P2PNode {
         // The peers at the time of the first refusal by a full node.
         var earlier: Set<NodeID>?
         var lastDial = start
+        // A session that is about to be refused clears the obstacle for a moment.
+        var lastObstacle: Obstacle?
         while true {
             let step = min(.milliseconds(250), timeout - (.now - start))
             if let peer = try await waitForPeer(id, timeout: step) { return peer }
@@ -107,6 +109,7 @@ extension P2PNode {
                 throw .connectionFailed("\(id.short) doesn't run \(name); check its protocol name and version")
             }
             let obstacle = await service.obstacle(for: id, since: nodeTime)
+            lastObstacle = obstacle ?? lastObstacle
             let hasTimedOut = .now - start >= timeout
             // A router may refuse the dial, although a common peer can still introduce the node behind it.
             let mayTraverseNAT =
@@ -130,7 +133,7 @@ extension P2PNode {
             }
             if obstacle?.scope == .mismatch || hasTimedOut {
                 let cause: String =
-                    obstacle?.libraryText
+                    lastObstacle?.libraryText
                     ?? "no session within \(timeout); check that the node is running, and that this one has fewer than maxPeers peers"
                 throw .connectionFailed("can't connect to \(id.short): \(cause)")
             }

@@ -81,6 +81,20 @@ struct ConnectionDiagnosticsTests {
         #expect(log.seconds == [0] && log.texts[0].contains("different genesis block; start both nodes with"))
     }
 
+    @Test(
+        arguments: [
+            (.alreadyConnected, "this node's key"), (.uselessPeer, "banned"), (.tooManyPeers, "free slot"),
+            (.requested, nil),
+        ] as [(DisconnectReason, String?)])
+    func aRefusalMayArriveInAnOpenSession(reason: DisconnectReason, remedy: String?) throws {
+        let core = try node { $0.staticPeers = [try Self.url(1)] }
+        var diagnostics = ConnectionDiagnostics(bound: nil)
+        diagnostics.record(.connected(other, isInbound: false), in: core, now: Self.start)
+        diagnostics.record(.disconnected(other, .remote(reason)), in: core, now: Self.start)
+        let obstacle = diagnostics.obstacle(for: other, since: Self.start)
+        #expect(remedy.map { obstacle?.remedy.contains($0) == true } ?? (obstacle == nil))
+    }
+
     @Test func ofDialsToDiscoveredNodesOnlyTheProxyIsReported() throws {
         let core = try node { _ in }
         let obstacles: [Obstacle] = [

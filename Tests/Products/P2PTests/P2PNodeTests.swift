@@ -17,6 +17,19 @@ struct P2PNodeTests {
         }
     }
 
+    @Test func aNodeWithADuplicateKeyIsToldSo() async throws {
+        var settings = Self.local
+        settings.key = try PrivateKey([UInt8](repeating: 1, count: 32))
+        try await withPair(settings: settings) { _, server, _ in
+            try await P2PNode.run("tested", settings: settings) { twin in
+                let error = await #expect(throws: MessageError.self) {
+                    try await twin.connect(server.enode, timeout: .seconds(2))
+                }
+                #expect(error?.description.contains("this node's key") == true)
+            }
+        }
+    }
+
     private struct Starter: Capability {
         typealias Message = NoMessages
         typealias Event = String

@@ -44,6 +44,8 @@ package struct ConnectionDiagnostics: Sendable {
     /// The time until a warning is repeated. It doubles up to `maxInterval`.
     private static let initialInterval: Duration = .seconds(300)
     private static let maxInterval: Duration = .seconds(3600)
+    /// The reasons with which a node refuses another one that has dialed it (`PeerRefusal.reason`).
+    private static let refusals: [DisconnectReason] = [.tooManyPeers, .alreadyConnected, .uselessPeer]
 
     /// The address that the node's sockets are bound to.
     private let bound: IPAddress?
@@ -108,9 +110,10 @@ package struct ConnectionDiagnostics: Sendable {
                 if now - known.last < .seconds(3) || cause == .remote(.uselessPeer) { return }
             }
             if core.peers.isOperatorPeer(id), let obstacle = event.obstacle { record(obstacle, of: id, now: now) }
-        // Without a handshake after Hello, a full node's refusal arrives in an open session.
-        case .disconnected(let id, .remote(.tooManyPeers)) where core.peers.isOperatorPeer(id):
-            record(.fullNode, of: id, now: now)
+        // A node sends Hello before it decides on a peer. Without a further handshake, its refusal arrives in an open session.
+        case .disconnected(let id, .remote(let reason?)) where Self.refusals.contains(reason):
+            guard core.peers.isOperatorPeer(id), failures[id]?.isSessionRefusal != true else { return }
+            record(.refusal(reason), of: id, now: now)
         case .refused(let id, _), .sessionRefused(let id, _, _):
             guard core.peers.isOperatorPeer(id), let obstacle = event.obstacle else { return }
             record(obstacle, of: id, now: now)

@@ -49,6 +49,28 @@ extension Obstacle {
             summary: "refused by this node's admission policy")
     }
 
+    /// The other node has disconnected with this reason.
+    static func refusal(_ reason: DisconnectReason?) -> Obstacle {
+        let summary = "refusing the connection" + (reason.map { " (\($0))" } ?? "")
+        let fact = "it is " + summary
+        return switch reason {
+        case .tooManyPeers: .fullNode
+        case .alreadyConnected:
+            Obstacle(.transient, fact, remedy: "check that no second node runs with this node's key", summary: summary)
+        case .uselessPeer:
+            Obstacle(
+                .transient, fact,
+                remedy: "check that the other node hasn't banned this one, and that both have a protocol in common and "
+                    + "the same --min-node-id-work", summary: summary)
+        case .requested:
+            Obstacle(
+                .transient, fact,
+                remedy: "in a permissioned network, 'starling peers' on the other node shows the reason",
+                summary: summary)
+        default: Obstacle(.transient, fact, remedy: "the other node's log has the reason", summary: summary)
+        }
+    }
+
     fileprivate static let sameChain: String = "start both nodes with the same --network or --genesis"
     fileprivate static let sameProtocol: String = "check that the address is the devp2p port of a compatible client"
     fileprivate static let peerEvents: String = "starling_peerEvents on both nodes has the details"
@@ -57,7 +79,7 @@ extension Obstacle {
 extension CloseCause {
     fileprivate var obstacle: Obstacle? {
         switch self {
-        case .remote(let reason): Self.refusal(reason)
+        case .remote(let reason): .refusal(reason)
         case .local(.uselessPeer):
             Obstacle(
                 .mismatch, "it has no protocol in common with this node",
@@ -85,27 +107,6 @@ extension CloseCause {
             Obstacle(
                 .mismatch, "its handshake is invalid (\(error))", remedy: Obstacle.sameProtocol,
                 summary: "in breach of the protocol")
-        }
-    }
-
-    private static func refusal(_ reason: DisconnectReason?) -> Obstacle {
-        let summary = "refusing the connection" + (reason.map { " (\($0))" } ?? "")
-        let fact = "it is " + summary
-        return switch reason {
-        case .tooManyPeers: .fullNode
-        case .alreadyConnected:
-            Obstacle(.transient, fact, remedy: "check that no second node runs with this node's key", summary: summary)
-        case .uselessPeer:
-            Obstacle(
-                .transient, fact,
-                remedy: "check that the other node hasn't banned this one, and that both have a protocol in common and "
-                    + "the same --min-node-id-work", summary: summary)
-        case .requested:
-            Obstacle(
-                .transient, fact,
-                remedy: "in a permissioned network, 'starling peers' on the other node shows the reason",
-                summary: summary)
-        default: Obstacle(.transient, fact, remedy: "the other node's log has the reason", summary: summary)
         }
     }
 }
