@@ -32,7 +32,7 @@ extension RPCMethod {
             let transaction: Transaction = try await OutgoingTransaction(try arguments.call(0), context).signed()
             return [
                 "raw": .data(transaction.encoded),
-                "tx": .transaction(transaction, in: nil, config: context.node.profile.config),
+                "tx": .transaction(transaction, in: nil, sender: context.chain.recoverSender(of: transaction, in: nil)),
             ]
         },
         RPCMethod(

@@ -19,6 +19,7 @@ struct Replay {
     /// The transactions' senders; nil for a block that a client has supplied, whose hash proves nothing about its
     /// transactions.
     private let senders: [Address?]?
+    private let allowsImpersonation: Bool
 
     /// - Parameter maxBytes: the size limit for all traces together.
     /// - Parameter isStored: false if a client has supplied the block.
@@ -31,6 +32,7 @@ struct Replay {
         let parent = try chain.header(.hash(block.header.parentHash, mustBeCanonical: false))
         site = try CallSite(after: parent, chain, limits)
         senders = isStored ? chain.senders(of: block) : nil
+        allowsImpersonation = chain.allowsImpersonation
         if !isStored { limitGas() }
         site.context = BlockContext(block.header, author: chain.author(block.header))
         try limits.runSystemCalls { (executor) throws(ExecutionError) in
@@ -142,7 +144,7 @@ struct Replay {
         do throws(CallFailure) {
             let recovered: RecoveredTransaction
             do throws(ExecutionError) {
-                if let sender = senders?[index] ?? transaction.unsignedSender {
+                if let sender = senders?[index] ?? (allowsImpersonation ? transaction.unsignedSender : nil) {
                     recovered = RecoveredTransaction(transaction, sender: sender)
                 } else {
                     recovered = try RecoveredTransaction(recovering: transaction, at: site.fork)

@@ -1,5 +1,4 @@
 import StarlingBlocks
-import StarlingJSONRPC
 import StarlingKeyValue
 import StarlingNodeRPC
 import StarlingPrimitives
@@ -8,6 +7,8 @@ import StarlingTestChains
 import StarlingTestVectors
 import Synchronization
 import Testing
+
+@testable import StarlingJSONRPC
 
 /// A store that refuses writes once it is frozen, as a read-only database does.
 private final class FreezableStore: KeyValueStore {
@@ -120,7 +121,8 @@ struct BlockReadTests {
         #expect(try SenderTable(node.chain).senders(of: block.id) == nil)
     }
 
-    @Test func anImpersonatedSenderIsBackfilledToo() async throws {
+    @Test(arguments: [false, true]) func onlyADevelopmentChainBackfillsAnImpersonatedSender(isDevelopment: Bool) throws
+    {
         let node = try TestNode()
         let sender = DevAccounts.address(9)
         let transaction = DynamicFeeTransaction(
@@ -134,8 +136,11 @@ struct BlockReadTests {
             batch.put(block: block, receipts: [receipt], totalDifficulty: 1)
             batch.putCanonical(block)
         }
-        try await expectSenders([sender], of: block, on: node)
-        #expect(try SenderTable(node.chain).senders(of: block.id) == [sender])
+        let chain = ChainReader(
+            store: node.chain, config: node.genesis.config, isExecuted: true, author: { $0.beneficiary },
+            allowsImpersonation: isDevelopment)
+        #expect(chain.senders(of: block) == [isDevelopment ? sender : nil])
+        #expect(try SenderTable(node.chain).senders(of: block.id) == (isDevelopment ? [sender] : nil))
     }
 
     @Test(arguments: [(0, true), (200, false)])

@@ -18,7 +18,7 @@ extension LegacyTransaction {
 extension Transaction {
     /// The impersonated sender; nil for a signed transaction.
     ///
-    /// It isn't authenticated, so use it only for transactions that the node has already accepted.
+    /// It isn't authenticated, so use it only on a development chain.
     package var unsignedSender: Address? {
         s.isZero ? Address(r) : nil
     }

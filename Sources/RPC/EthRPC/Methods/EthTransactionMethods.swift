@@ -85,7 +85,7 @@ extension RPCMethod {
                 return chain.transactionText(mined)
             }
             guard let pooled else { return JSON.null.encoded }
-            let sender: Address? = pooled.recoverSender(in: nil, config: chain.config)
+            let sender: Address? = chain.recoverSender(of: pooled, in: nil)
             return JSONWriter.text { $0.transaction(pooled, in: nil, sender: sender) }
         }
     }

@@ -21,14 +21,11 @@ extension JSON {
         return .written { $0.block(block, totalDifficulty: totalDifficulty, senders: shown) }
     }
 
-    /// - Parameters:
-    ///   - position: nil for a transaction in the pool.
-    ///   - sender: if nil, it is recovered, in about 40 microseconds.
+    /// - Parameter position: nil for a transaction in the pool.
     package static func transaction(
-        _ transaction: Transaction, in position: TransactionPosition?, sender: Address? = nil, config: ChainConfig
+        _ transaction: Transaction, in position: TransactionPosition?, sender: Address?
     ) -> JSON {
-        let sender: Address? = sender ?? transaction.recoverSender(in: position?.header, config: config)
-        return .written { $0.transaction(transaction, in: position, sender: sender) }
+        .written { $0.transaction(transaction, in: position, sender: sender) }
     }
 
     package static func unsigned(_ transaction: Transaction) -> JSON { .written { $0.unsigned(transaction) } }

@@ -32,6 +32,7 @@ package struct RPCContext: Sendable {
         chain = ChainReader(
             store: node.chain, config: node.profile.config, isExecuted: node.profile.executor != nil,
             author: node.profile.author, applications: node.profile.executor as? ApplicationExecutor)
+        chain.allowsImpersonation = node.development != nil
         chain.wantedHistory = WantedHistory(floor: node.profile.backfillFloor, length: node.profile.history)
     }
 

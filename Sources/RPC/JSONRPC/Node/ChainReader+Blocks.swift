@@ -37,7 +37,7 @@ extension ChainReader {
     package func senders(of block: Block) -> [Address?] {
         guard !block.transactions.isEmpty else { return [] }
         if let cached: [Address?] = recentBlocks[block.hash]?.senders { return cached }
-        let senders: [Address?] = SenderTable(store).readOrRecover(of: block, config: config)
+        let senders: [Address?] = SenderTable(store).read(of: block) { recoverSender(of: $0, in: block.header) }
         recentBlocks.update(block.hash) { $0.senders = senders }
         return senders
     }
@@ -118,11 +118,11 @@ extension ChainReader {
 
 extension SenderTable {
     /// Returns a block's stored senders, or else recovers and stores them. An unreadable record counts as missing.
-    fileprivate func readOrRecover(of block: Block, config: ChainConfig) -> [Address?] {
+    fileprivate func read(of block: Block, orRecover recover: (Transaction) -> Address?) -> [Address?] {
         if let stored: [Address] = try? self.senders(of: block.id), stored.count == block.transactions.count {
             return stored
         }
-        let senders: [Address?] = block.transactions.map { $0.recoverSender(in: block.header, config: config) }
+        let senders: [Address?] = block.transactions.map(recover)
         let valid: [Address] = senders.compactMap { $0 }
         // The response doesn't depend on this write, and the store reports a full or failing disk itself.
         if valid.count == senders.count { try? backfill(senders: valid, of: block.id) }

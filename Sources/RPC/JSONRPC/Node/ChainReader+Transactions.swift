@@ -69,7 +69,13 @@ extension ChainReader {
         if let stored: [Address] = try? SenderTable(store).senders(of: mined.block), mined.index < stored.count {
             return stored[mined.index]
         }
-        return mined.transaction.recoverSender(in: mined.header, config: config)
+        return recoverSender(of: mined.transaction, in: mined.header)
+    }
+
+    /// Like `Transaction.recoverSender`, but on a development chain the sender may be an impersonated account.
+    package func recoverSender(of transaction: Transaction, in header: Header?) -> Address? {
+        transaction.recoverSender(in: header, config: config)
+            ?? (allowsImpersonation ? transaction.unsignedSender : nil)
     }
 
     /// - Throws: an error if the store doesn't have the block's receipts.
@@ -112,12 +118,12 @@ extension ChainReader {
 }
 
 extension Transaction {
-    /// Recovers the sender from the signature, in about 40 microseconds. On a development chain it may be an impersonated account.
+    /// Recovers the sender from the signature, in about 40 microseconds.
     ///
     /// - Parameter header: the header of the transaction's block; nil for a transaction in the pool.
     /// - Returns: nil if the signature is invalid.
     package func recoverSender(in header: Header?, config: ChainConfig) -> Address? {
         let allowsHighS: Bool = header.map { config.fork(number: $0.number, time: $0.timestamp) < .homestead } ?? false
-        return (try? sender(allowsHighS: allowsHighS)) ?? unsignedSender
+        return try? sender(allowsHighS: allowsHighS)
     }
 }

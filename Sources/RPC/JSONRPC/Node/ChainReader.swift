@@ -18,6 +18,8 @@ package struct ChainReader: Sendable {
     package let author: @Sendable (Header) -> Address
     /// The executor of the chain's applications (docs/guides/applications.md); nil if it has none.
     package var applications: ApplicationExecutor?
+    /// Whether this is a development chain, whose transactions may come from impersonated accounts.
+    package var allowsImpersonation: Bool = false
     /// The block cache. Copies of the reader share it, so there is one per server.
     let recentBlocks: BlockCache = BlockCache()
     /// The state to which `pinningHead` has fixed `latest`; nil if `latest` follows the head.

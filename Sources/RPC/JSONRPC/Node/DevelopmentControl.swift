@@ -57,7 +57,8 @@ extension RPCContext {
         var context = self
         context.chain = ChainReader(
             store: try await development.pendingChain(), config: chain.config, isExecuted: chain.isExecuted,
-            author: chain.author, applications: chain.applications)
+            author: chain.author, applications: chain.applications,
+            allowsImpersonation: true)
         return context
     }
 

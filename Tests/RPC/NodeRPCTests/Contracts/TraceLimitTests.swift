@@ -98,6 +98,26 @@ struct TraceLimitTests {
         }
     }
 
+    @Test func aSuppliedOrRejectedBlockCannotNameItsSenders() async throws {
+        let node = try TestContract.node()
+        let config = node.genesis.config
+        let victim = DevAccounts.address(0)
+        var header = try #require(try node.chain.head()).header
+        header.parentHash = header.hash
+        header.number = 1
+        header.baseFeePerGas = .zero
+        let transaction = LegacyTransaction(
+            nonce: 0, gasPrice: .zero, gasLimit: 100_000, to: TestContract.counter.address, value: .zero, data: []
+        ).unsigned(from: victim, chainID: config.chainID)
+        let block = Block(header: header, body: BlockBody(transactions: [transaction]))
+        try await withServer(node) { (client) async throws in
+            let answer = try await client.answer("debug_traceBlock", #""0x\#(Hex.encode(block.rlp))""#)
+            #expect(answer["error"]?["message"]?.string?.contains("signature") == true)
+        }
+        let shown = JSON.block(block, isFull: true, totalDifficulty: nil, config: config).encoded
+        #expect(!String(decoding: shown, as: UTF8.self).contains(#""from":"\#(victim)""#))
+    }
+
     @Test("system calls and overrides stop when the client has left")
     func cancellation() throws {
         let limits = CallLimits(RPCOptions()) { true }
