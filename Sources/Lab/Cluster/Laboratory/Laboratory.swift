@@ -132,15 +132,12 @@ struct Laboratory {
         faults.expire(at: now)
         let disruptions = faults.disruptions
         let news = told.map { disruptions.news(since: $0, roster) } ?? []
-        // The signals come last, so that a change reaches all nodes at once, and none that it crashes or pauses.
-        var changed: [NodeProcess?] = []
-        defer { for process in changed { process?.send(FaultReceiver.signal) } }
         if told != disruptions {
             told = disruptions
             for (place, external) in externalNodes.enumerated() {
                 external.board.set(processFaults(of: roster.ownCount + place))
             }
-            try writeFaults(for: members, changed: &changed)
+            try tell(members)
         }
         let isAnySpared = layout.nodes.enumerated().contains { !$1.isRemoved && writtenFaults[$0]?.node.life != .wiped }
         for (index, node) in layout.nodes.enumerated() where !node.isRemoved {
@@ -171,9 +168,11 @@ struct Laboratory {
         return layout
     }
 
-    /// - Parameter changed: receives the processes of the nodes whose faults have changed.
-    private mutating func writeFaults(for members: [ClusterMember], changed: inout [NodeProcess?]) throws(ClusterError)
-    {
+    /// Writes the nodes' faults, halts the nodes that they crash or pause, and then signals the change.
+    ///
+    /// Nothing here waits, so the change reaches all running nodes at once, and a paused one as soon as it resumes.
+    private mutating func tell(_ members: [ClusterMember]) throws(ClusterError) {
+        var changed: [(member: ClusterMember, life: NodeFault.Life)] = []
         for index in members.indices {
             let processFaults = processFaults(of: index)
             guard processFaults != writtenFaults[index] else { continue }
@@ -181,8 +180,10 @@ struct Laboratory {
             do { try FaultReceiver.leave(processFaults, in: layout.nodes[index].datadir) } catch {
                 throw .folder("\(error)")
             }
-            changed.append(members[index].process)
+            changed.append((members[index], processFaults.node.life))
         }
+        for (member, life) in changed { member.halt(for: life) }
+        for (member, _) in changed { member.process?.send(FaultReceiver.signal) }
     }
 
     func processFaults(of index: Int) -> ProcessFaults {

@@ -6,7 +6,13 @@ import Synchronization
 /// Performs the actions of a `RunMachine` on a cluster, in real time.
 ///
 /// Faults and node actions each have a task of their own, so that a node that is slow to respond delays no fault.
+/// A node action starts once the faults before it are in force, and doesn't wait for later ones.
 final class ClusterDriver: Sendable {
+    private enum Order {
+        case disrupt([Disruption])
+        case perform(NodeAction)
+    }
+
     private struct State {
         var machine: RunMachine
         var queue: ActionQueue<FaultSchedule.Event> = .init()
@@ -46,34 +52,43 @@ final class ClusterDriver: Sendable {
         async let performed: Void = performNodeActions()
         var told = withMachine(\.disruptions)
         repeat {
-            for (second, disruptions) in takeChanges(at: (ContinuousClock.now - start).inSeconds) {
-                var request: ControlRequest = .init(.replace(disruptions))
-                // A playbook can only wipe the chain that it has created.
-                request.isForced = true
-                do { _ = try await control.reply(to: request) } catch {
-                    state.withLock { $0.failures.append("a fault wasn't applied: \(error)") }
+            let second = (ContinuousClock.now - start).inSeconds
+            for order in takeOrders(at: second) {
+                switch order {
+                case .perform(let nodeAction): state.withLock { $0.nodeActions.append(nodeAction) }
+                case .disrupt(let disruptions):
+                    await apply(disruptions, control)
+                    for line in disruptions.news(since: told, roster) { tell(line, second) }
+                    told = disruptions
                 }
-                for line in disruptions.news(since: told, roster) { tell(line, second) }
-                told = disruptions
             }
         } while (try? await Task.sleep(for: Self.pollInterval)) != nil
         await performed
     }
 
-    /// Applies the fault events that are due, and dispatches the state machine's actions.
-    private func takeChanges(at now: Double) -> [(second: Double, disruptions: [Disruption])] {
+    private func apply(_ disruptions: [Disruption], _ control: ControlServer) async {
+        var request: ControlRequest = .init(.replace(disruptions))
+        // A playbook can only wipe the chain that it has created.
+        request.isForced = true
+        do { _ = try await control.reply(to: request) } catch {
+            state.withLock { $0.failures.append("a fault wasn't applied: \(error)") }
+        }
+    }
+
+    /// Applies the fault events that are due, and returns the state machine's orders for the cluster, oldest first.
+    private func takeOrders(at now: Double) -> [Order] {
         state.withLock { state in
-            var changes: [(second: Double, disruptions: [Disruption])] = []
+            var orders: [Order] = []
             while true {
                 for action in state.machine.takeActions() {
                     switch action {
                     case .schedule(let event, let at): state.queue.add(event, at: at)
-                    case .disrupt(let disruptions, _): changes.append((now, disruptions))
-                    case .perform(let nodeAction): state.nodeActions.append(nodeAction)
+                    case .disrupt(let disruptions, _): orders.append(.disrupt(disruptions))
+                    case .perform(let nodeAction): orders.append(.perform(nodeAction))
                     case .endLoad: users?.endLoad()
                     }
                 }
-                guard let (second, event) = state.queue.next(until: now) else { return changes }
+                guard let (second, event) = state.queue.next(until: now) else { return orders }
                 let before = state.machine.disruptions
                 let running = (0..<state.machine.record.nodes).map { !before.fault(of: $0).life.isDown }
                 state.machine.follow(event, at: second, running: running)

@@ -47,6 +47,7 @@ struct ClusterMember {
         }
     }
     var isDead: Bool { if case .dead = state { true } else { false } }
+    var hasCrashed: Bool { if case .dead(let termination, _) = state { termination.isCrash } else { false } }
 
     /// Describes how the node died; nil if it isn't dead.
     func obituary(_ node: ClusterLayout.Node) -> String? {
@@ -82,6 +83,11 @@ struct ClusterMember {
         }
         process?.terminate()
         state = .stopping(since: now)
+    }
+
+    /// Keeps the process from running on if the faults require that, without waiting. `suffer` does the rest.
+    func halt(for wanted: NodeFault.Life) {
+        if wanted.isDown { process?.kill() } else if wanted == .paused { process?.suspend() }
     }
 
     /// Kills, pauses, resumes or restarts the process, or wipes its data, as the faults require.

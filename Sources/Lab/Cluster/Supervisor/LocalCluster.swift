@@ -101,9 +101,7 @@ package struct LocalCluster {
         if let geth = options.geth { try await laboratory.startGeth(geth) }
         while !stop(), !Console.isGone {
             let now = Date()
-            for pending in control?.take() ?? [] { pending.answer(await reply(to: pending.request, at: now)) }
-            try await revertAbandonedChange()
-            try await advance(now)
+            try await handle(control?.take() ?? [], at: now)
             (latest, enrs) = await observations.all()
             for index in members.indices where latest[index] != nil {
                 members[index].answered(latest[index]?.snapshot)
@@ -129,6 +127,15 @@ package struct LocalCluster {
         }
         unmetGoal = goal.options
         view.end("Stopping.")
+    }
+
+    /// Applies the requests, and answers them only when the processes have the new faults and clocks.
+    private mutating func handle(_ requests: [ControlServer.Pending], at now: Date) async throws(ClusterError) {
+        var replies: [ControlReply] = []
+        for pending in requests { replies.append(await reply(to: pending.request, at: now)) }
+        defer { for (pending, reply) in zip(requests, replies) { pending.answer(reply) } }
+        try await revertAbandonedChange()
+        try await advance(now)
     }
 
     private func show(_ assessment: ClusterHealth.Assessment, on page: ClusterPage) async {
@@ -275,11 +282,8 @@ package struct LocalCluster {
 
     /// Removes a temporary directory, unless the logs in it may be needed.
     private func leave(failed: Bool) {
-        let crashed = members.contains {
-            if case .dead(let termination, _) = $0.state { termination.isCrash } else { false }
-        }
         guard layout.folder.isTemporary else { return }
-        guard failed || crashed else { return layout.folder.remove() }
+        guard failed || members.contains(where: \.hasCrashed) else { return layout.folder.remove() }
         Console.say("The logs are kept in \(layout.root) until the next cluster fails.")
     }
 }
