@@ -81,7 +81,7 @@ final class Network {
     /// The highest block that each key has signed.
     private var signed: [Int: UInt64] = [:]
     private(set) var hasForked: Bool = false
-    /// Whether the first fork came right after a start in a situation that recovery.md lists as undetectable.
+    /// Whether the first fork came in a situation that recovery.md lists as undetectable.
     private(set) var wasUndetectable: Bool = false
     /// Whether a validator has signed a block that one of its writable records lacks. So only the operations, and no
     /// missed write, can make a record outdated.
@@ -214,6 +214,12 @@ final class Network {
         return highest < last && writable.contains(SignedHeight(height: highest))
     }
 
+    /// The last case of recovery.md: a second node that shares no record with the first is like one on another machine. `starling node`
+    /// would refuse to start either, because their key is read-only and they have no height directory.
+    private func isApart(_ second: Machine) -> Bool {
+        second.heightDirectory == nil && access(second.existingPaths[1], F_OK) != 0
+    }
+
     private func startChosen() throws {
         let stopped = chosen.filter { $0.gate == nil }
         guard !stopped.isEmpty else { return }
@@ -284,7 +290,11 @@ final class Network {
             blockCount += 1
             let block = Database.Block(id: blockCount, timestamp: time, signers: Set(voters.map(\.key)))
             let slot = [voters[0].blocks.count] + (shape.isFinalAtOnce ? [] : [voters[0].key])
-            if finalized.updateValue(block.id, forKey: slot) != nil { hasForked = true }
+            if finalized.updateValue(block.id, forKey: slot) != nil, !hasForked {
+                hasForked = true
+                wasUndetectable =
+                    !shape.isFinalAtOnce && secondNodes.contains { $0.key == voters[0].key && isApart($0) }
+            }
             for machine in voters { try machine.importBlock(block, at: time) }
         }
         try sync(machines, hasFollower: hasFollower)
