@@ -118,12 +118,11 @@ public struct EthNode: CapabilityHosting {
         if case .nodeFound(let contact) = call { return nodeFound(contact) }
         let isClockSet = sync.downloads.blocks.wall != node.wall
         if isClockSet { sync.downloads.clockSet(node.wall, now: node.now) }
-        if let transfers = node.kernel.transfers { sync.downloads.transfersProgressed(transfers) }
+        sync.downloads.update(node.kernel.downlink, reserved: transactions.gossip.linkLoad)
         node.polling.record(call, now: node.now, isClockSet: isClockSet)
         // Gossip only announces data that exceeds the upload capacity.
         node.updateUploadCapacity()
-        transactions.gossip.availableUploadBytes = node.kernel.availableUploadBytes
-        transactions.gossip.setCongested(node.kernel.congested)
+        transactions.gossip.updateLinks(from: node.kernel)
         handle(call)
         let isDrained = drainEffects()
         if node.polling.isNeeded {
@@ -141,7 +140,7 @@ public struct EthNode: CapabilityHosting {
     private mutating func handle(_ call: HostCall) {
         switch call {
         case .started: started()
-        case .joined(_, let index), .received(_, let index, _, _), .left(_, let index):
+        case .joined(_, let index), .received(_, let index, _, _), .left(_, let index), .writable(_, let index):
             node.call(node.hosts.roster.owner(of: index), call)
         case .sessionOpened: node.call(.eth, call)
         case .deadlineReached: deadlineReached()

@@ -13,7 +13,7 @@ package enum ReachEffect: Sendable {
     case accept(ConnectionID)
     /// The events of a relayed connection.
     case connection(ConnectionID, [ConnectionEvent])
-    case congested(ConnectionID, Bool)
+    case written(ConnectionID, bytes: Int)
     /// Forward this command to the driver.
     case order(ReachOrder)
     case event(ReachEvent)

@@ -17,18 +17,10 @@ struct Connection: Sendable {
     var session: PendingSession?
     /// The peer, once its session is open and it has a slot.
     var peer: Peer?
-    /// Serving jobs that are deferred while the connection is congested.
-    var deferredJobs: [(host: HostID, job: ServingJob)] = []
     /// The rate limit for an ignored peer's requests.
     var requestBudget: TokenBucket?
     /// Whether a Disconnect was sent. All further messages of the peer are dropped.
     var isClosing = false
-
-    /// The maximum number of jobs that wait for a congested connection. `eth` has one at a time, other capabilities a
-    /// few. Further ones run at once, and the limit of the connection's output applies.
-    private static let maxDeferredJobs: Int = 64
-
-    var canDeferJob: Bool { deferredJobs.count < Self.maxDeferredJobs }
 
     var isEstablished: Bool { peer != nil && !isClosing }
 

@@ -19,6 +19,8 @@ struct HostTable: Sendable {
     private var reach: CapabilityHost<ReachCapability>?
     /// The application's hosts, in the order of registration.
     private(set) var registered: [any CapabilityHosting] = []
+    /// The `eventName` of each of `registered`.
+    private var registeredNames: [CapabilityName] = []
     var topics2: CapabilityHost<Topics2Capability>
     var pieces: CapabilityHost<PiecesCapability>
     /// Nil for a node that admits everyone.
@@ -54,6 +56,7 @@ struct HostTable: Sendable {
 
     mutating func register(_ host: some CapabilityHosting) {
         registered.append(host)
+        registeredNames.append(host.eventName)
         assignIndices()
     }
 
@@ -84,7 +87,11 @@ struct HostTable: Sendable {
         switch host {
         case .reach: roster.enqueue(reach?.call(call, &node), from: host, as: HostEvent.reach)
         case .registered(let index):
+            // The observer is in the context while messages are delivered.
+            let observer = inbox.observer ?? node.pendingMessages.observer
+            observer?.calling(registeredNames[index])
             roster.enqueue(registered[index].dispatch(call, &node), from: host, as: HostEvent.init)
+            observer?.calling(nil)
         case .topics2: roster.enqueue(topics2.call(call, &node), from: host, as: HostEvent.topics2)
         case .pieces: roster.enqueue(pieces.call(call, &node), from: host, as: HostEvent.pieces)
         case .gate: roster.enqueue(gate?.call(call, &node), from: host, as: HostEvent.admission)
@@ -94,7 +101,9 @@ struct HostTable: Sendable {
     /// Passes an event to the topic's owner, and queues its effects.
     mutating func notify(_ host: HostID, of event: TopicEvent, _ node: inout HostContext<any Sendable>) {
         guard case .registered(let index) = host else { return }
+        observer?.calling(registeredNames[index])
         let effects = node.lend { registered[index].topicEvent(event, &$0) }
+        observer?.calling(nil)
         roster.enqueue((effects, registered[index].deadline), from: host, as: HostEvent.init)
     }
 

@@ -29,8 +29,8 @@ extension NodeCore {
             now: now, wall: time.wall, random: random,
             availableUploadBytes: upload.relayCapacity(now: now),
             store: archive.store)
-        context.congested = upload.congested
-        if !transfers.isEmpty { context.transfers = transfers }
+        upload.describe(in: &context)
+        context.downlink = downlink
         if !peers.witnesses.isEmpty { context.witnesses = peers.witnesses }
         body(&hosts, &context)
         random = context.random
@@ -55,6 +55,7 @@ extension NodeCore {
     private mutating func perform(_ effect: HostEffect<HostEvent>, of host: HostID) {
         switch effect {
         case .send(let id, let message): send(message, to: id)
+        case .awaitWritable(let id, let index): upload.congestion.wait(for: id, index: index)
         case .disconnect(let id, let reason): close(id, reason)
         case .openSession(let id, let isBehind): openSession(id, isBehind: isBehind)
         case .sessionRefused(let id, let label, let reason): sessionRefused(id, label: label, reason: reason)

@@ -158,6 +158,7 @@ extension NodeCore {
     private mutating func closed(_ id: ConnectionID, _ cause: CloseCause) {
         guard let connection = connections.removeValue(forKey: id) else { return }
         upload.remove(id)
+        downlink.remove(id)
         peers.disconnected(id, cause, now: now)
         if let detail = OffenceDetail(cause) { drainPeerBook(after: detail) }
         hosts.closed(id)

@@ -104,7 +104,7 @@ extension NodeCore {
         case .ping(let contact): discovery.meet(contact, now: now)
         case .accept(let id): accepted(id, from: Endpoint(ip: .unspecified, port: 0))
         case .connection(let id, let events): handleEvents(id, events)
-        case .congested(let id, let isCongested): congested(id, isCongested)
+        case .written(let id, let bytes): written(bytes, to: id)
         case .order(let order):
             guard !isStopping else { return }
             if case .punch(let endpoint, let key) = order {

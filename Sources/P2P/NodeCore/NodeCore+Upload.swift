@@ -8,31 +8,37 @@ extension NodeCore {
     /// Sends a message, or queues it until the upload limits allow it.
     mutating func send(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }
-        let hasFlowControl = message.capability == hosts.topics2.index
-        if upload.admit(message, to: id, hasFlowControl: hasFlowControl, now: now) { transmit(message, to: id) }
+        if let refused = OversizedMessage(message, hosts.roster) {
+            return emit(.capability(OversizedMessage.source, refused))
+        }
+        var message = message
+        if message.capability == hosts.topics2.index { message.mustArrive = true }
+        if upload.admit(message, to: id, now: now) { return transmit(message, to: id) }
+        if upload.hasOverflowed(id) { close(id, .subprotocolError) }
     }
 
     /// Runs a job that builds a response, or queues it until upload capacity and a worker thread are available.
     mutating func serve(_ job: ServingJob, for host: HostID) {
-        guard let connection = connections[job.connection], !connection.isClosing else { return }
-        guard !upload.congested.contains(job.connection) || !connection.canDeferJob else {
-            connections[job.connection]?.deferredJobs.append((host, job))
-            return
-        }
+        guard connections.isOpen(job.connection), !upload.congestion.defers(job, of: host) else { return }
         if let release = upload.schedule(ServingQueue.Entry(job: job, host: host), now: now) { perform(release) }
     }
 
-    mutating func congested(_ id: ConnectionID, _ isCongested: Bool) {
-        guard connections[id] != nil else { return }
-        if isCongested { upload.congested.insert(id) } else { upload.congested.remove(id) }
-        guard !isCongested, let deferredJobs = connections[id]?.deferredJobs, !deferredJobs.isEmpty else { return }
-        connections[id]?.deferredJobs = []
-        for (host, job) in deferredJobs { serve(job, for: host) }
+    mutating func written(_ bytes: Int, to id: ConnectionID) {
+        guard connections.isOpen(id) else { return }
+        for (host, job) in upload.congestion.written(bytes, to: id) { serve(job, for: host) }
     }
 
     /// Runs the queued jobs and sends the queued messages that the upload limits allow now.
     mutating func drainUploads() {
         while let release = upload.release(now: now) { perform(release) }
+    }
+
+    /// Calls the capabilities that have waited to send, and may now.
+    mutating func resumeSenders(_ budget: inout Int) {
+        while budget > 0, let (id, index) = upload.popWritable() {
+            if connections.isOpen(id) { call(at: index, .writable(id, index: index)) }
+            drainHosts(&budget)
+        }
     }
 
     private mutating func perform(_ release: Upload.Release) {
@@ -48,6 +54,7 @@ extension NodeCore {
     private mutating func transmit(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }
         hosts.recordSent(message, to: id)
+        upload.congestion.sent(message.frameBytes, to: id)
         appendSend(message, to: id)
     }
 }

@@ -30,8 +30,7 @@ public struct NodeCore: Sendable {
     var random: NodeRandom
 
     var connections: [ConnectionID: Connection] = [:]
-    /// `HostContext.transfers`.
-    var transfers: [ConnectionID: Instant] = [:]
+    var downlink: Downlink
     /// `localHello.withheld`. It is stored, because a driver reads it after each input.
     package internal(set) var withheldCapability: CapabilityName?
     var dialedCount: UInt64 = 0
@@ -79,6 +78,7 @@ public struct NodeCore: Sendable {
         dns = DNSSources(configuration.peerSources, now: now)
         self.configuration = configuration
         upload = Upload(configuration.uploadLimits, maxServing: configuration.maxServing, now: now)
+        downlink = Downlink(timeoutScale: configuration.timeoutScale)
         time = NodeTime(now: now, timeoutScale: configuration.timeoutScale)
         self.random = random
         if let browsers = configuration.browsers { register(TopicRelay(topics: browsers.topics)) }
@@ -118,7 +118,7 @@ public struct NodeCore: Sendable {
         case .dialFailed(let id): dialFailed(id)
         case .dialPostponed(let id): dialPostponed(id)
         case .connection(let id, let events): handleEvents(id, events)
-        case .congested(let id, let isCongested): congested(id, isCongested)
+        case .written(let id, let bytes): written(bytes, to: id)
         case .jobCompleted(let id): jobCompleted(id)
         case .addPeer(let peer): addPeer(peer)
         case .removePeer(let id): removePeer(id)
@@ -139,7 +139,7 @@ public struct NodeCore: Sendable {
         case .setRecordEntry(let key, let rlp): try? discovery.setEntry(key, rlp: rlp.isEmpty ? nil : rlp)
         case .reach(let input): handle(input)
         case .socket(let input): deliver(HostCommand.socket(input), to: .sockets)
-        case .transferProgressed(let id): if connections.isOpen(id) { transfers[id] = now }
+        case .arrived(let id, let arrival): if connections.isOpen(id) { downlink.record(arrival, from: id, now: now) }
         case .clockSet(let offset): clockSet(offset)
         case .controlSent(let bytes): upload.recordControl(bytes: bytes, now: now)
         case .deadlineReached: deadlineReached()
@@ -222,7 +222,6 @@ public struct NodeCore: Sendable {
         let datagrams = dns.local?.datagrams(announcing: discovery.localRecord, now: time.now)
         for datagram in datagrams ?? [] { append(.sendMulticast(datagram)) }
         peers.deadlineReached(now: now)
-        if !transfers.isEmpty { transfers = transfers.filter { [now] in now - $0.value < TransferProgress.grace } }
         if reach?.deadline ?? .distantFuture <= now { withReach { $0.deadlineReached($1, now: $2) } }
         if archive.nextWrite.map({ $0 <= now }) ?? false { savePeers() }
         for host in hosts.roster.hosts where hosts.roster.isDue(host, now: now) { call(host, .deadlineReached) }
@@ -252,6 +251,7 @@ public struct NodeCore: Sendable {
         dial()
         drainPeerBook()
         drainUploads()
+        resumeSenders(&budget)
     }
 
     mutating func append(_ effect: KernelEffect) { effects.append(effect) }

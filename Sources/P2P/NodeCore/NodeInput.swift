@@ -20,9 +20,9 @@ public enum NodeInput: Sendable {
     case dialPostponed(ConnectionID)
     /// The events of a `PeerConnection` since the last batch, in order.
     case connection(ConnectionID, [ConnectionEvent])
-    /// Whether a peer reads more slowly than this node sends (`PeerConnection.isCongested`). Meanwhile its requests
-    /// wait.
-    case congested(ConnectionID, Bool)
+    /// A connection has written messages of this size (`PeerConnection.takeWrittenBytes`). While too much is unwritten, the
+    /// peer's requests wait.
+    case written(ConnectionID, bytes: Int)
     /// A job completed. Its owner retrieves the result.
     case jobCompleted(JobID)
     /// The addresses of a host name, as the response to a `resolve` effect; empty if it has none.
@@ -61,8 +61,8 @@ public enum NodeInput: Sendable {
     case reach(ReachInput)
     /// I/O for the node's protocol other than devp2p, such as BitTorrent.
     case socket(SocketInput)
-    /// A peer's message is arriving slowly but steadily.
-    case transferProgressed(ConnectionID)
+    /// Bytes have arrived from a peer (`PeerConnection.takeArrival`).
+    case arrived(ConnectionID, Arrival)
     /// The number of bytes sent over TCP that aren't part of the node's messages: handshakes, pings, Disconnects.
     case controlSent(Int)
     /// Wall-clock time minus the node's monotonic time. The driver measures it periodically, because the system clock

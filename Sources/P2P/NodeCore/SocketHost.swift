@@ -34,7 +34,7 @@ package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
                 hosted.handle(command: command, &context)
             }
         case .stopping: hosted.handle(.stopping, &context)
-        case .joined, .sessionOpened, .received, .left, .topicMessage, .nodeFound, .talkRequested,
+        case .joined, .sessionOpened, .received, .left, .writable, .topicMessage, .nodeFound, .talkRequested,
             .talkEnded, .clockSet:
             return
         }

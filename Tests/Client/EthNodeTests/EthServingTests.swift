@@ -133,11 +133,11 @@ struct EthServingTests {
         var stage = try Stage(forge.genesis)
         try stage.join(1, sharing: [Stage.eth69])
         stage.clear()
-        stage.handle(.congested(Stage.connection(1), true))
+        stage.congest(1)
         let request = HeadersRequest(from: .number(0), limit: 1)
         for id in 1...40 as ClosedRange<UInt64> { stage.say(.getBlockHeaders(requestID: id, request), by: 1) }
         #expect(stage.jobs.isEmpty && stage.paused == [Stage.connection(1)])
-        stage.handle(.congested(Stage.connection(1), false))
+        stage.handle(.written(Stage.connection(1), bytes: ConnectionLimits.congestedBytes))
         #expect(stage.eth(to: 1).compactMap(\.requestID) == Array(1...40) && stage.paused.isEmpty)
         #expect(stage.offences(of: 1).isEmpty)
     }
@@ -182,9 +182,9 @@ struct EthServingTests {
     func recentWithinLimits() throws {
         let forge = try Forge(Forge.genesis(), blocks: 2)
         var stage = try asked(forge)
-        stage.handle(.congested(Stage.connection(1), true))
+        stage.congest(1)
         #expect(try headers(1, of: &stage).isEmpty)
-        stage.handle(.congested(Stage.connection(1), false))
+        stage.handle(.written(Stage.connection(1), bytes: ConnectionLimits.congestedBytes))
         #expect(stage.eth(to: 1).compactMap(\.requestID) == [2])
         #expect(try headers(1, of: &stage).count == 1 && stage.jobs.isEmpty)
         let limit = try #require(UploadLimit(bytesPerSecond: 1 << 20))
@@ -219,5 +219,12 @@ struct EthServingTests {
         #expect(answers.compactMap(\.requestID).sorted() == [1, 2, 3, 4])
         for case .blockBodies(_, let bodies) in answers { #expect(bodies.count == EthLimits.maxBodies) }
         #expect(stage.offences(of: 1).isEmpty && stage.closed.isEmpty)
+    }
+}
+
+extension Stage {
+    /// Makes the node believe that a megabyte waits for a peer.
+    fileprivate mutating func congest(_ number: Int) {
+        nodes[0].upload.congestion.sent(ConnectionLimits.congestedBytes, to: Self.connection(number))
     }
 }

@@ -278,6 +278,7 @@ import Testing
         var limits = TransactionGossipLimits()
         limits.waitingForCellsPerPeer = 2
         var rounds = GossipRounds(limits: limits)
+        rounds.measureFastLink()
         rounds.gossip.takesBlobs = true
         rounds.join(peers)
         let all = try (0..<4).map { try wallet.blobs($0) }

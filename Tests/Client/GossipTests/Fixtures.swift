@@ -71,6 +71,12 @@ extension GossipRounds {
         while !rounds.gossip.fetcher.pushDelay.isAtLimit { rounds.gossip.fetcher.pushDelay.pushWasLate() }
         return rounds
     }
+
+    /// Lets the node see that its link carries 2 MiB a second.
+    mutating func measureFastLink() {
+        let arrival = Arrival(bytes: 1 << 20, duration: .zero, isPartial: false)
+        gossip.egress.link.record(arrival, from: ConnectionID(rawValue: 999), now: now)
+    }
 }
 
 extension PoolHead {

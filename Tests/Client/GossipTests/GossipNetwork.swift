@@ -44,7 +44,7 @@ final class GossipNetwork {
     /// - Parameter listeners: the number of nodes, from the first, that accept connections.
     init(
         dials: [Int], listeners: Int, limits: TransactionGossipLimits, hasShortIDs: Bool, seed: UInt64,
-        maxLatency: Duration = .milliseconds(100)
+        maxLatency: Duration = .milliseconds(100), knowsDistances: Bool = false
     ) {
         var random = NodeRandom(seed: seed)
         nextKey = dials.count
@@ -60,6 +60,10 @@ final class GossipNetwork {
                 let latency = .milliseconds(10) + random.duration(below: maxLatency - .milliseconds(10))
                 for (near, far) in [(index, other), (other, index)] {
                     nodes[near].latencies[far] = latency
+                    if knowsDistances {
+                        let arrival = Arrival(bytes: 0, duration: .zero, isPartial: false, roundTrip: latency * 2)
+                        nodes[near].gossip.egress.link.record(arrival, from: peers[far].connection, now: now)
+                    }
                     nodes[near].gossip.peerJoined(peers[far], pool: nodes[near].pool, now: now)
                 }
             }

@@ -9,27 +9,36 @@ import Testing
 @testable import StarlingGossip
 
 @Suite("Transactions spread almost as fast as the links allow") struct PropagationTests {
-    /// 24 nodes with six peers on average, links of 10 to 60 ms, and ten transactions a second.
-    @Test(arguments: [false, true], [1, 2] as [UInt64]) func toAllNodes(isLarge: Bool, seed: UInt64) throws {
+    /// 24 nodes, links of 10 to 60 ms, and ten transactions a second.
+    @Test(arguments: [120, 1_500, 4_000, 10_000], [2, 3, 6]) func toAllNodes(bytes: Int, dials: Int) throws {
         let network = GossipNetwork(
-            dials: Array(repeating: 3, count: 24), listeners: 24, limits: TransactionGossipLimits(), hasShortIDs: true,
-            seed: seed,
-            maxLatency: .milliseconds(60))
-        var random = NodeRandom(seed: seed)
+            dials: Array(repeating: dials, count: 24), listeners: 24, limits: TransactionGossipLimits(),
+            hasShortIDs: true,
+            seed: 1, maxLatency: .milliseconds(60), knowsDistances: true)
+        var random = NodeRandom(seed: 1)
         var time = Duration.zero
         var shortest: [Duration] = []
         for sender in 0..<21 {
             let wallet = Wallet(UInt64(sender))
             let origin = Int.random(in: 0..<24, using: &random)
             time += random.duration(below: .milliseconds(200))
-            network.submit(isLarge ? wallet.large(0) : wallet.transfer(0), by: wallet, at: origin, after: time)
+            let transaction = wallet.transfer(0, gas: 1_000_000, data: [UInt8](repeating: 1, count: bytes - 120))
+            network.submit(transaction, by: wallet, at: origin, after: time)
             shortest.append(try #require(network.shortestTime(from: origin)))
         }
         network.run()
         try #require(network.delays.values.map(\.count) == Array(repeating: 24, count: 21))
-        let times = network.delays.values.compactMap(\.last).sorted()
-        #expect(times[10] <= shortest.sorted()[10] * (isLarge ? 4.5 : 2))
-        if isLarge { #expect(network.copyCount == 21 * 23) }
+        let times = network.delays.values.compactMap(\.last).sorted().map { $0 / shortest.sorted()[10] }
+        let isPushed = bytes <= EthLimits.maxBroadcastTransactionBytes
+        #expect(times[10] <= (isPushed ? 2 : 4.5))
+        #expect(isPushed ? times[19] <= 3 : network.copyCount == 21 * 23)
+    }
+
+    @Test func nearPeersGetMostPushesAndEveryPeerGetsSome() {
+        let choice = PushChoice(hash: SipHash(key: (1, 2)), localID: makePeer(0).id)
+        let peers = (1...8).map { (id: makePeer($0).id, roundTrip: Duration.milliseconds($0)) }
+        let chosen = (0..<250).flatMap { choice.nearest(peers, of: 9, topic: [$0], bytes: 2_000) }
+        #expect(Set(chosen).count == 8 && chosen.count { $0 == 0 } == 250)
     }
 
     @Test func pushesCoverTheNetwork() {
@@ -98,15 +107,6 @@ import Testing
         }
     }
 
-    @Test mutating func aPeerThatLacksWhatItAnnouncesIsNotAskedEarly() throws {
-        let junk = (0..<65).map { TransactionAnnouncements.Entry(type: 2, size: 200, hash: wallet.transfer($0).hash) }
-        rounds.receive(.newPooledTransactionHashes(TransactionAnnouncements(junk)), from: peers[0])
-        let id = try #require(rounds.actions().requests.first).id
-        rounds.receive(.pooledTransactions(requestID: id, EncodedList([])), from: peers[0])
-        for peer in peers[..<2] { announce(wallet.large(99), by: peer) }
-        #expect(rounds.actions().requests.map(\.peer) == [2])
-    }
-
     @Test mutating func aLargeTransactionStaysBehindTheSmallOneBeforeIt() {
         for nonce in 0..<4 as Range<UInt64> { _ = offer(nonce, isPushed: true) }
         let entries = [wallet.transfer(4), wallet.large(5)].map { TransactionAnnouncements.Entry($0) }
@@ -115,16 +115,14 @@ import Testing
         #expect(rounds.actions().requests.map(\.hashes) == [entries.map(\.hash)])
     }
 
-    @Test mutating func aSlowPeerIsNotAskedEarly() throws {
+    @Test mutating func aSlowPeerCannotLengthenItsOwnTime() throws {
         announce(wallet.large(0), by: peers[0])
         let request = try #require(rounds.actions().requests.first)
         rounds.wait(.seconds(2))
         deliver(wallet.large(0), request)
-        announce(wallet.large(1), by: peers[0])
-        rounds.wait(.milliseconds(499))
-        #expect(rounds.actions().requests.isEmpty)
-        rounds.wait(.milliseconds(1))
-        #expect(rounds.actions().requests.count == 1)
+        for peer in peers[..<2] { announce(wallet.large(1), by: peer) }
+        rounds.wait(.milliseconds(500))
+        #expect(rounds.actions().requests.map(\.peer) == [1, 2])
     }
 
     @Test mutating func anIdleNodePushesAtOnceAndABusyOneToFewerPeers() {

@@ -77,7 +77,7 @@ struct StaggeredAnnouncementTests {
 
     @Test func nothingWaitsWhileTheUploadLimitPreventsPushes() {
         var rounds = busyNode(peers)
-        rounds.gossip.availableUploadBytes = 0
+        rounds.gossip.egress.availableUploadBytes = 0
         #expect(reached(by: wallet.transfer(1), &rounds).count == 50)
     }
 

@@ -92,28 +92,33 @@ import Testing
         #expect(rounds.actions().credits.isEmpty)
     }
 
-    @Test func aRequestEndsAt128Kibibytes() {
+    @Test(arguments: [(false, 1), (true, 2)]) func aRequestEndsAtTheLinksBudgetOrAt128Kibibytes(
+        isFast: Bool, count: Int
+    ) {
         var rounds = rounds()
+        if isFast { rounds.measureFastLink() }
         let data = [UInt8](repeating: 0, count: 50_000)
         let transactions = (0..<9).map { wallet.transfer($0, gas: 1_000_000, data: data) }
         rounds.receive(announcement(transactions), from: peers[0])
         rounds.wait(.milliseconds(500))
-        #expect(rounds.actions().requests.map(\.hashes.count) == [2])
+        #expect(rounds.actions().requests.map(\.hashes.count) == [count])
     }
 
-    @Test func afterFiveSecondsAnotherAnnouncerIsAsked() throws {
+    @Test func afterHalfASecondAnotherAnnouncerIsAsked() throws {
         var rounds = rounds()
         let transaction = wallet.transfer(0)
         rounds.receive(announcement([transaction]), from: peers[0])
         rounds.receive(announcement([transaction]), from: peers[1])
         rounds.wait(.milliseconds(500))
         let first = try #require(rounds.actions().requests.first)
-        rounds.wait(.milliseconds(4999))
+        rounds.wait(.milliseconds(499))
         #expect(rounds.actions().requests.isEmpty)
         rounds.wait(.milliseconds(1))
-        let sent = rounds.actions()
-        #expect(sent.offences == [first.peer: [.requestTimeout]])
-        let second = try #require(sent.requests.first)
+        let second = try #require(rounds.actions().requests.first)
+        rounds.wait(.milliseconds(4499))
+        #expect(rounds.actions().offences.isEmpty)
+        rounds.wait(.milliseconds(1))
+        #expect(rounds.actions().offences == [first.peer: [.requestTimeout]])
         #expect(second.peer != first.peer)
         // The slow one isn't asked again before it answers, and its late answer is welcome.
         let other = wallet.transfer(1)

@@ -248,15 +248,14 @@ struct Sent {
         _ = rounds.actions()
         rounds.receive(.getPooledTransactions(requestID: 1, transactions.map(\.hash)), from: peers[0])
         #expect(rounds.actions().answers[0].hashes.count == 18, "the one that passes 2 MiB is still sent")
-        // Whoever asks on and on gets less, but an answer.
-        var served = 0
+        // Whoever asks on and on gets less, and later.
         for id in 2..<20 {
             rounds.receive(.getPooledTransactions(requestID: UInt64(id), transactions.map(\.hash)), from: peers[0])
-            let answers = rounds.actions().answers
-            #expect(answers.count == 1)
-            served += answers[0].hashes.count
         }
-        #expect((115...125).contains(served), "16 MiB at once")
+        let prompt = rounds.actions().answers
+        #expect((115...125).contains(prompt.flatMap(\.hashes).count), "16 MiB at once")
+        rounds.wait(.seconds(1))
+        #expect((prompt + rounds.actions().answers).count { !$0.hashes.isEmpty } == 18)
     }
 
     @Test func breachesOfTheRules() {

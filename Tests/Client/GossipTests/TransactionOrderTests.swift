@@ -71,12 +71,12 @@ extension Wallet {
         limits.queuePerPeer = 10
         var rounds = GossipRounds(limits: limits)
         rounds.join([peer])
-        rounds.gossip.setCongested([peer.connection])
+        rounds.gossip.egress.congested = [peer.connection]
         let transactions = (0..<30).map { wallet.transfer($0) }
         rounds.add(wallet, transactions)
         rounds.wait(.seconds(5))
         #expect(rounds.actions().messages == 0)
-        rounds.gossip.setCongested([])
+        rounds.gossip.egress.congested = []
         rounds.wait(.seconds(1))
         let sent = rounds.actions()
         #expect((sent.transactions[1] ?? []) + (sent.announced[1] ?? []) == transactions.map(\.hash))

@@ -124,7 +124,7 @@ import Testing
         let transactions = (0..<5).map { wallet.transfer($0) }
         rounds.add(wallet, transactions)
         _ = rounds.actions()
-        rounds.gossip.availableUploadBytes = 0
+        rounds.gossip.egress.availableUploadBytes = 0
         rounds.receive(.getPooledTransactions(requestID: 1, transactions.map(\.hash)), from: peers[0])
         #expect(rounds.actions().answers.map(\.hashes) == [[transactions[0].hash]])
     }
@@ -133,13 +133,13 @@ import Testing
         var rounds = rounds()
         let large = wallet.transfer(0, gas: 1_000_000, data: [UInt8](repeating: 1, count: 10_000))
         rounds.add(wallet, [large])
-        rounds.gossip.availableUploadBytes = 0
+        rounds.gossip.egress.availableUploadBytes = 0
         rounds.receive(.getPooledTransactions(requestID: 1, [large.hash]), from: peers[0])
         rounds.wait(.seconds(1))
         #expect(rounds.actions().answers.isEmpty)
-        if capacityReturns { rounds.gossip.availableUploadBytes = 1 }
-        rounds.wait(.seconds(3))
-        #expect(rounds.actions().answers.map(\.hashes) == [capacityReturns ? [large.hash] : []])
+        if capacityReturns { rounds.gossip.egress.availableUploadBytes = 1 }
+        rounds.wait(.seconds(capacityReturns ? 0.1 : 2.1))
+        #expect(rounds.actions().answers.map(\.hashes) == [[large.hash]])
     }
 
     @Test func aSentryServesLargeTransactionsToItsValidatorFirst() {
@@ -153,7 +153,8 @@ import Testing
         rounds.receive(.getPooledTransactions(requestID: 1, [large.hash]), from: peers[0])
         #expect(rounds.actions().answers.isEmpty)
         rounds.receive(.getPooledTransactions(requestID: 1, [large.hash]), from: hidden)
-        #expect(rounds.actions().answers.count == 2)
+        rounds.wait(.milliseconds(50))
+        #expect(rounds.actions().answers.map(\.peer) == [99, 1])
     }
 
     // MARK: Checking

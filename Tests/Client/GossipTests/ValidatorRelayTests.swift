@@ -83,7 +83,7 @@ private struct Relay {
                     break
                 }
                 sent.append((connection.rawValue, message))
-                if outbound.isResponse { responseIDs.append(outbound.id) }
+                if outbound.mustArrive { responseIDs.append(outbound.id) }
             case .run(let job):
                 job.work()
                 call(.jobCompleted(ticket: job.ticket))

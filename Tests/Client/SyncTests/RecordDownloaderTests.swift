@@ -248,7 +248,7 @@ struct RecordDownloaderTests {
         }
         for number: UInt64 in 2...40 {
             downloader.peerJoined(peer(number), now: now)
-            for case .send(let message, let asked) in downloader.takeActions() {
+            for case .send(let message, let asked) in downloader.takeActions() where asked == peer(number) {
                 guard case .receipts(let id, let list)? = ChainServer(records.full).answer(to: message, version: .eth71)
                 else { continue }
                 downloader.received(.receipts(list), requestID: id, from: asked, now: now)

@@ -59,7 +59,8 @@ struct FieldTests {
         let place = Endpoint(ip: try #require(IPAddress("fe80::1")).withZone(3), port: 7)
         try Self.check([
             .start, .datagram([1], from: place), .accepted(id, from: place), .dialFailed(id), .dialPostponed(id),
-            .congested(id, true),
+            .written(id, bytes: 7),
+            .arrived(id, Arrival(bytes: 9, duration: .seconds(1), isPartial: true, roundTrip: .seconds(2))),
             .jobCompleted(JobID(rawValue: 300)), .multicast([], from: place),
             .addPeer(NodeReference("enode://\(key.hex)@127.0.0.1:1?discport=2")),
             .removePeer(key.nodeID), .trust(key.nodeID, false), .controlSent(128), .clockSet(offset: .milliseconds(-5)),

@@ -66,6 +66,8 @@ struct FollowingPeersTests {
         chain.simulation.setBehaviour(Spoiling(), of: nodes[1])
         chain.simulation.setBehaviour(Stalling(), of: nodes[2])
         chain.simulation.setLink(of: nodes[3], upload: 50_000, download: 50_000)
+        // The liar is the fastest, so it is asked.
+        for honest in [nodes[0], nodes[4]] { chain.simulation.setLink(of: honest, upload: 500_000, download: 500_000) }
         let trusted = try #require(try truth.head()).hash
         let node = try chain.add(.block(trusted), try FollowTests.store(0))
         let isHalfway = chain.simulation.run(until: { _ in node.chain.status.head.number > 500 }, limit: .seconds(60))

@@ -155,7 +155,7 @@ struct ConnectionTimersTests {
             pair.recipient.deadlineReached(now: now)
             _ = pair.recipient.takeBytes()
         }
-        let hasProgressed = pair.recipient.takeProgress()
+        let hasProgressed = pair.recipient.takeArrival()?.isPartial == true
         #expect(hasProgressed == survives)
         #expect(pair.recipient.takeEvents(now: pair.now).closed == (survives ? nil : .timeout(.idle)))
     }

@@ -267,7 +267,7 @@ struct UploadTests {
         #expect(upload.status.waitingBytes == 176 + 192 + 208 + 224)
         var left: [Int] = []
         while case .send(_, let message)? = upload.release(now: start + .seconds(9)) { left.append(message.frameBytes) }
-        #expect(left == [176, 192, 208, 224])
+        #expect(left == [208, 176, 192, 224])
     }
 
     @Test("a daily limit is spread over the day, and applies alongside a per-second limit")
@@ -304,23 +304,16 @@ struct UploadTests {
         #expect(UploadLimit(bytesPerDay: .max) == nil)
     }
 
-    @Test(arguments: [
-        ([64, 1 << 20, 1_600, 1 << 20, 1_600], [true, true, true, false, false]),
-        (Array(repeating: 64, count: 17), Array(repeating: true, count: 16) + [false]),
-    ])
-    func aFullBacklogTakesOneLargeResponseAndSomeSmallOnes(sizes: [Int], accepted: [Bool]) {
-        var backlog = RelayBacklog(maxBytes: 16_000)
+    @Test func responsesAreNeverDroppedAndDoNotDelayOtherPeers() {
+        var backlog = RelayBacklog(maxGossipBytes: 16_000)
         let gossip = message(16_000, .relay)
-        let responses = sizes.map { size in
-            var response = message(size, .relay)
-            response.isResponse = true
-            return response
-        }
-        // The reserve is free again once its messages are sent, or its peer has left.
-        for hasLeft in [false, true, false] {
-            #expect(([gossip, gossip] + responses).map { backlog.append($0, to: peer) } == [true, false] + accepted)
-            if hasLeft { backlog.remove(peer) } else { while backlog.popFirst() != nil {} }
-        }
+        var response = message(1 << 20, .relay)
+        response.mustArrive = true
+        let other = ConnectionID(rawValue: 2)
+        #expect((0..<23).allSatisfy { _ in backlog.append(response, to: peer) } && !backlog.hasOverflowed(peer))
+        #expect([other, other].map { backlog.append(gossip, to: $0) } == [true, false])
+        #expect(backlog.popFirst()?.connection == other && backlog.peers == [peer])
+        #expect(backlog.append(response, to: peer) == true && backlog.hasOverflowed(peer))
     }
 }
 

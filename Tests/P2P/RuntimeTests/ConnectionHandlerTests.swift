@@ -175,17 +175,16 @@ struct ConnectionHandlerTests {
         #expect(numbers == Array(0..<30))
     }
 
-    @Test func theOwnerIsToldWhenAPeerTakesTooLittleAndWhenItHasTakenAll() throws {
+    @Test func theOwnerIsToldWhatTheSocketHasTaken() throws {
         let pair = try ConnectionPair()
         try pair.connect()
         pair.recipient.channel.isWritable = false
         pair.recipient.send([pair.incompressible(1 << 20)])
-        #expect(pair.recipient.owner.congestion.isEmpty)
         pair.recipient.send([pair.incompressible(1 << 20)])
-        #expect(pair.recipient.owner.congestion == [true])
+        #expect(pair.recipient.owner.written.isEmpty)
         pair.recipient.channel.isWritable = true
         pair.recipient.channel.pipeline.fireChannelWritabilityChanged()
-        #expect(pair.recipient.owner.congestion == [true, false])
+        #expect(pair.recipient.owner.written.reduce(0, +) >> 20 == 2)
     }
 
     @Test func aPeerThatTakesNothingIsGivenUp() throws {
@@ -207,7 +206,7 @@ struct ConnectionHandlerTests {
         let megabyte = pair.incompressible(1 << 20)
         for node in [pair.initiator, pair.recipient] {
             node.channel.isWritable = false
-            for _ in 0..<3 { node.send([megabyte]) }
+            for _ in 0..<5 { node.send([megabyte]) }
             #expect(node.owner.cause == nil)
         }
         #expect(!pair.recipient.isReading)
@@ -224,7 +223,7 @@ struct ConnectionHandlerTests {
         let pair = try ConnectionPair()
         try pair.connect()
         pair.recipient.channel.isWritable = false
-        pair.recipient.send([pair.incompressible(3 << 20)])
+        pair.recipient.send([pair.incompressible(5 << 20)])
         #expect(!pair.recipient.isReading)
         pair.recipient.channel.isWritable = true
         pair.recipient.channel.pipeline.fireChannelWritabilityChanged()

@@ -9,7 +9,7 @@ final class RecordingOwner: ConnectionOwner {
         var batches: [[ConnectionEvent]] = []
         var weights: [Int] = []
         var isClosed = false
-        var congestion: [Bool] = []
+        var written: [Int] = []
     }
 
     private let state = Mutex(State())
@@ -25,8 +25,8 @@ final class RecordingOwner: ConnectionOwner {
         if takesAtOnce { connection.acknowledge(weight) }
     }
 
-    func connection(_ connection: ConnectionHandler, isCongested: Bool) {
-        state.withLock { $0.congestion.append(isCongested) }
+    func connection(_ connection: ConnectionHandler, wrote bytes: Int) {
+        state.withLock { $0.written.append(bytes) }
     }
 
     func connectionOpened(_ connection: ConnectionHandler) {}
@@ -47,7 +47,7 @@ final class RecordingOwner: ConnectionOwner {
     var isClosed: Bool { state.withLock { $0.isClosed } }
 
     /// Whether the peer took too little, each time that it changed.
-    var congestion: [Bool] { state.withLock { $0.congestion } }
+    var written: [Int] { state.withLock { $0.written } }
 
     var isReady: Bool {
         events.contains { if case .ready = $0 { true } else { false } }

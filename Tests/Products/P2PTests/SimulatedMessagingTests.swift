@@ -73,7 +73,7 @@ struct SimulatedMessagingTests {
     }
 
     @Test(arguments: [false, true])
-    func ignoredCancellationsFreeTheirSlotsOnceTheConnectionHasDrained(isCongested: Bool) throws {
+    func ignoredCancellationsFreeTheirSlotsOnceNothingIsBeingTransferred(isTransferring: Bool) throws {
         let client = try simulation.add(MessageProtocol.tested)
         let peer = try simulation.connect(client, to: try simulation.add(Forgetful()))
         for _ in 0..<PeerSession.maxRequests {
@@ -81,10 +81,12 @@ struct SimulatedMessagingTests {
                 try peer.request(Unhandled(), timeout: .milliseconds(10))
             }
         }
-        if isCongested {
-            simulation.handle(.congested(peer.info.connection, true), at: client)
-            #expect(throws: MessageError.timedOut(.seconds(10))) { try peer.request(Add(left: 3, right: 4)) }
-            simulation.handle(.congested(peer.info.connection, false), at: client)
+        if isTransferring {
+            let part = Arrival(bytes: 10_000, duration: .seconds(1), isPartial: true)
+            simulation.handle(.arrived(peer.info.connection, part), at: client)
+            #expect(throws: MessageError.timedOut(.milliseconds(1_800))) {
+                try peer.request(Add(left: 3, right: 4), timeout: .milliseconds(1_800))
+            }
         }
         #expect(try peer.request(Add(left: 3, right: 4)) == 7)
     }

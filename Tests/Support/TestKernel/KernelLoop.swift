@@ -1,3 +1,4 @@
+import StarlingDevP2P
 package import StarlingNodeCore
 package import StarlingSansIO
 
@@ -30,6 +31,9 @@ extension KernelLoop {
                 for effect in nodes[index].takeEffects() {
                     isQuiet = false
                     try perform(effect, of: index)
+                    // Like a socket whose peer reads at once.
+                    guard case .send(let id, let messages) = effect else { continue }
+                    nodes[index].handle(.written(id, bytes: messages.reduce(0) { $0 + $1.frameBytes }), now: now)
                 }
             }
         }

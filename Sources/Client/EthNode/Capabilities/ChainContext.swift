@@ -296,7 +296,10 @@ struct ChainContext: Sendable {
     mutating func serve(
         _ name: StaticString, to peer: Peer, bytes: Int, _ work: @escaping @Sendable (_ bytes: Int) -> EthJobResult
     ) {
-        forward(.serve(jobs.add(name, to: peer.connection, bytes: bytes, since: now, work)), of: nil)
+        var job = jobs.add(name, to: peer.connection, bytes: bytes, since: now, work)
+        // An upload limit delays it, because an empty response would deny what the node has announced.
+        job.isIndivisible = true
+        forward(.serve(job), of: nil)
     }
 
     /// Removes and returns the result of one of the chain's own jobs. A capability's job is passed to its host, and yields nil.

@@ -8,7 +8,7 @@ import StarlingSansIO
 /// groups that take turns, and get all their queued announcements in one message.
 struct AnnouncementSchedule: Sendable {
     /// Up to this number of peers, nothing is staggered: a flood with four pushes per node misses 2% of the nodes.
-    private static let maxSparsePeers: Int = 16
+    static let maxSparsePeers: Int = 16
     private static let groupCount: UInt64 = 5
     /// After announcing fewer hashes than this, the node waits only a proportional part of `announceInterval`. With the
     /// default interval, batches stay small and prompt below 50 transactions per second, and grow above that.

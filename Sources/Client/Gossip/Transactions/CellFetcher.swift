@@ -7,7 +7,8 @@ import StarlingSansIO
 /// Fetches the blobs of transactions that came without them, as cells (eth/72, EIP-8070).
 ///
 /// Any 64 of a blob's 128 cells suffice. They are requested from one announcer after the other, the lowest first, because the
-/// first half is the blob itself. `TransactionFetcher` keeps the announcers, and takes over again if they have too few.
+/// first half is the blob itself. `TransactionFetcher` keeps the announcers, and takes over again if they have too few. If a
+/// request is late (`PendingFetch`), another announcer is asked too, and whichever cells arrive first are used.
 struct CellFetcher: Sendable {
     enum Outcome {
         /// The transaction has the received cells in place of its blobs.
@@ -33,7 +34,13 @@ struct CellFetcher: Sendable {
         var copy: Copy
         /// The cells of all parts, as they came.
         var received: [ArraySlice<UInt8>] = []
-        var request: (id: UInt64, cells: CellMask)?
+    }
+
+    private struct Request: Sendable {
+        let id: UInt64
+        let hash: Hash32
+        let cells: CellMask
+        var fetch: PendingFetch
     }
 
     /// Whether blobs are wanted at all.
@@ -44,16 +51,22 @@ struct CellFetcher: Sendable {
     private var entries: [Hash32: Entry] = [:]
     /// The keys of `entries`, in the order of arrival.
     private var order: [Hash32] = []
-    private var requests: RequestTable<Hash32>
+    /// Oldest first.
+    private var requests: [Request] = []
+    private var lastID: UInt64 = 0
+    /// The highest ID of a request that was abandoned.
+    private var lastAbandoned: UInt64 = 0
     /// The completed transactions that are being validated.
     var validating: [Hash32: Copy] = [:]
 
-    init(limits: TransactionGossipLimits) {
-        self.limits = limits
-        requests = RequestTable(maxPerPeer: limits.cellRequestsPerPeer, maxCount: limits.waitingForCells)
-    }
+    init(limits: TransactionGossipLimits) { self.limits = limits }
 
-    var deadline: Instant? { requests.deadline }
+    var deadline: Instant? { requests.lazy.map(\.fetch.checkAt).min() }
+
+    /// The responses that aren't late.
+    var expected: [Downlink.Expectation] {
+        requests.compactMap { $0.fetch.stage == .expected ? $0.fetch.response : nil }
+    }
 
     /// Whether a transaction waits for its blobs.
     func contains(_ hash: Hash32) -> Bool { entries[hash] != nil }
@@ -113,41 +126,61 @@ struct CellFetcher: Sendable {
     }
 
     /// Removes a peer. Others are asked in its place.
-    mutating func peerLeft(_ peer: Peer) {
-        for failed in requests.removeAll(of: peer) { endRequest(failed.id, for: failed.pending) }
-    }
+    mutating func peerLeft(_ peer: Peer) { requests.removeAll { $0.fetch.peer == peer } }
 
-    /// Reports the peers whose requests have timed out, and sends new requests.
-    mutating func advance(
-        _ peers: borrowing GossipPeers, _ fetcher: inout TransactionFetcher,
-        _ out: inout Outbox<TransactionGossipAction>,
+    /// Handles the requests that are late.
+    mutating func expire(
+        _ link: Downlink, _ fetcher: inout TransactionFetcher, _ out: inout Outbox<TransactionGossipAction>,
         now: Instant
     ) {
-        while let failed = requests.popTimedOut(now: now) {
-            if let index = peers.index(of: failed.connection) {
-                out.append(.offence(.requestTimeout, by: peers.states[index].peer))
+        for index in requests.indices {
+            while let stage = requests[index].fetch.advance(link, timeout: limits.requestTimeout, now: now) {
+                let request = requests[index]
+                if stage == .timedOut { out.append(.offence(.requestTimeout, by: request.fetch.peer)) }
+                guard stage == .abandoned else { continue }
+                lastAbandoned = max(lastAbandoned, request.id)
+                fetcher.lacksCells(of: request.hash, request.fetch.peer.connection)
             }
-            endRequest(failed.id, for: failed.pending)
-            fetcher.lacksCells(of: failed.pending, failed.connection)
         }
-        for hash in order where entries[hash]?.request == nil {
-            guard let have = entries[hash]?.copy.cells else { continue }
-            let holders = fetcher.cellHolders(of: hash).filter { !$0.cells.isSubset(of: have) }
-            guard holders.reduce(have, { $0.union($1.cells) }).count >= BlobSidecar.dataCells else {
+        requests.removeAll { $0.fetch.stage == .abandoned }
+    }
+
+    /// Requests cells for the transactions that expect none, as far as the budget allows.
+    mutating func request(
+        _ peers: borrowing GossipPeers, _ fetcher: inout TransactionFetcher, _ budget: inout FetchBudget,
+        _ out: inout Outbox<TransactionGossipAction>, now: Instant
+    ) {
+        guard !order.isEmpty else { return }
+        var asked = Dictionary(grouping: requests, by: \.fetch.peer.connection).mapValues(\.count)
+        // A peer that owes a late response gets no further request.
+        let late = Set(requests.filter { $0.fetch.stage != .expected }.map(\.fetch.peer.connection))
+        let expecting = Set(requests.filter { $0.fetch.stage == .expected }.map(\.hash))
+        for hash in order where !expecting.contains(hash) {
+            guard let entry = entries[hash] else { continue }
+            let have = entry.copy.cells
+            guard fetcher.cellHolders(of: hash).reduce(have, { $0.union($1.cells) }).count >= BlobSidecar.dataCells
+            else {
                 remove(hash)
                 fetcher.failed(hash, suspects: [])
                 continue
             }
-            for holder in holders {
-                guard let index = peers.index(of: holder.connection) else { continue }
-                let peer = peers.states[index].peer
-                guard let id = requests.add(hash, to: peer, timeout: peer.scaled(limits.requestTimeout), now: now)
-                else { continue }
-                let cells = CellMask(holder.cells.subtracting(have).indices.prefix(BlobSidecar.dataCells - have.count))
-                out.append(.send(.getCells(requestID: id, CellsRequest(hashes: [hash], cells: cells)), to: [peer]))
-                entries[hash]?.request = (id, cells)
-                break
+            let holders = fetcher.cellHolders(of: hash, besides: late).filter { !$0.cells.isSubset(of: have) }
+            guard holders.reduce(have, { $0.union($1.cells) }).count >= BlobSidecar.dataCells else {
+                fetcher.cellsAreLate(of: hash)
+                continue
             }
+            let holder = holders.first {
+                asked[$0.connection, default: 0] < limits.cellRequestsPerPeer && budget.hasRoom(for: $0.connection)
+            }
+            guard let holder, let index = peers.index(of: holder.connection) else { continue }
+            let peer = peers.states[index].peer
+            let cells = CellMask(holder.cells.subtracting(have).indices.prefix(BlobSidecar.dataCells - have.count))
+            let bytes = entry.transaction.transaction.blobHashes.count * cells.count * BlobSidecar.bytesPerCell
+            let fetch = budget.request(bytes: bytes, of: peer, patience: fetcher.patience(for: peer), now: now)
+            lastID += 1
+            requests.append(Request(id: lastID, hash: hash, cells: cells, fetch: fetch))
+            asked[holder.connection, default: 0] += 1
+            out.append(.send(.getCells(requestID: lastID, CellsRequest(hashes: [hash], cells: cells)), to: [peer]))
         }
     }
 
@@ -155,13 +188,13 @@ struct CellFetcher: Sendable {
     mutating func received(
         _ response: CellsResponse, requestID: UInt64, from peer: Peer, _ fetcher: inout TransactionFetcher
     ) -> Outcome {
-        let hash: Hash32
-        switch requests.answer(requestID, from: peer) {
-        case .late: return .pending
-        case .unsolicited: return .breach
-        case .expected(let pending): hash = pending
+        guard let index = requests.firstIndex(where: { $0.id == requestID && $0.fetch.peer == peer }) else {
+            return requestID == 0 || requestID > lastAbandoned ? .breach : .pending
         }
-        guard let mask = endRequest(requestID, for: hash), var entry = entries[hash] else { return .pending }
+        let request = requests.remove(at: index)
+        let hash = request.hash
+        let mask = request.cells
+        guard var entry = entries[hash] else { return .pending }
         let count = entry.transaction.transaction.blobHashes.count * mask.count
         // Unrequested transactions are ignored, like missing ones.
         let isMatch = response.hashes == [hash] && response.cells == mask
@@ -169,8 +202,16 @@ struct CellFetcher: Sendable {
             fetcher.lacksCells(of: hash, peer.connection)
             return isMatch || response.hashes.count > 1 || !response.cells.isSubset(of: mask) ? .breach : .pending
         }
-        entry.copy.parts.append((peer, mask))
-        entry.received += cells
+        // Other peers may have been faster with some of them. A whole copy replaces those, so that its sender alone answers for it.
+        if mask.count == BlobSidecar.dataCells {
+            entry = Entry(transaction: entry.transaction, copy: Copy(prover: entry.copy.prover))
+        }
+        let have = entry.copy.cells
+        let used = mask.subtracting(have).indices.prefix(BlobSidecar.dataCells - have.count)
+        guard !used.isEmpty else { return .pending }
+        let isUsed = mask.indices.map(used.contains)
+        entry.copy.parts.append((peer, CellMask(used)))
+        entry.received += cells.indices.filter { isUsed[$0 % mask.count] }.map { cells[$0] }
         entries[hash] = entry
         guard entry.copy.cells.count == BlobSidecar.dataCells else { return .pending }
         remove(hash)
@@ -184,11 +225,5 @@ struct CellFetcher: Sendable {
         }
         validating[hash] = entry.copy
         return .complete(complete)
-    }
-
-    /// Returns the cells that were requested; nil if the transaction no longer waits for that request.
-    @discardableResult
-    private mutating func endRequest(_ id: UInt64, for hash: Hash32) -> CellMask? {
-        entries[hash]?.request?.id == id ? entries[hash]?.request.take()?.cells : nil
     }
 }

@@ -26,7 +26,7 @@ package struct CellsTask: Sendable {
     /// The maximum size of the response, in bytes.
     package var bytes: Int {
         let blobs = transactions.reduce(0) { $0 + ($1.sidecar?.blobs.count ?? 0) }
-        return blobs * cells.count * BlobSidecar.bytesPerCell
+        return min(blobs * cells.count, EthLimits.maxCells) * BlobSidecar.bytesPerCell
     }
 
     /// The response. The cells of the first blob come first, as in go-ethereum. Transactions whose cells can't be computed are

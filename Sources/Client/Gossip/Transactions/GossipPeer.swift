@@ -51,6 +51,7 @@ struct GossipPeer: Sendable {
     var pushes: PushAllowance
     /// The rate limit for the bytes of transactions and cells that the peer fetches.
     var served: TokenBucket
+    var requests: WaitingRequests = .init()
 
     /// The rate limit for the peer's announcements.
     var announced: TokenBucket

@@ -102,3 +102,18 @@ struct GossipPeers: Sendable {
         connections.partitioningIndex { $0 >= connection }
     }
 }
+
+extension GossipPeers {
+    /// Returns, for each peer, whether a node that hurries pushes a transaction to it (`PushChoice.nearest`).
+    func nearest(lacking entry: PoolEntry, _ choice: PushChoice, _ link: Downlink) -> [Bool] {
+        var isDirect: [Bool] = Array(repeating: false, count: states.count)
+        let lacking = states.indices.filter { knowledge(of: entry.hash, at: $0) == .unknown }
+        let candidates = lacking.filter { !connections[$0].isBrowser }
+        let chosen = choice.nearest(
+            candidates.map { (ids[$0], link.roundTrips[connections[$0]] ?? .seconds(60)) },
+            of: candidates.count + states.count - lacking.count, topic: entry.sender.bytes,
+            bytes: entry.transaction.size)
+        for index in chosen { isDirect[candidates[index]] = true }
+        return isDirect
+    }
+}

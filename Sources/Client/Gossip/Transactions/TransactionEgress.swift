@@ -8,9 +8,10 @@ import StarlingSansIO
 
 /// The sending half of transaction gossip: it decides which peer gets which transaction, in what form, and when.
 ///
-/// - A sender's transactions go in full to the square root of the peers, and as announcements to the others. An idle node
-///   (`GossipLoad`) pushes small ones to a few more, and doesn't batch.
+/// - A sender's transactions go in full to the square root of the peers, and as announcements to the others.
 ///   `AnnouncementSchedule` staggers most of these, unless the transaction spreads only by announcements.
+/// - An idle node (`GossipLoad`) doesn't batch. With few peers it *hurries*: it pushes to the nearest ones that lack the
+///   transaction. With many, random pushes reach nearly all nodes as fast, and it adds a few for small transactions.
 /// - A transaction is never pushed ahead of an earlier nonce that was only announced: the peer would have to queue it
 ///   behind a nonce gap, and pools keep few of those.
 /// - A peer gets nothing while its connection is congested, or while this node is behind its head. Its queues wait.
@@ -27,7 +28,7 @@ struct TransactionEgress: Sendable {
     /// The bytes that an idle node spends on further pushes of one transaction.
     private static let extraPushBytes: Int = 512
 
-    private let limits: TransactionGossipLimits
+    let limits: TransactionGossipLimits
     let choice: PushChoice
     var schedule: AnnouncementSchedule
     /// Nil unless local transactions are private.
@@ -36,11 +37,17 @@ struct TransactionEgress: Sendable {
     var availableUploadBytes: Int = .max
     /// The peers that read more slowly than this node sends.
     var congested: Set<ConnectionID> = []
+    /// The peers for which messages wait for the upload limits.
+    var throttled: Set<ConnectionID> = []
+    var link: Downlink = .init()
+    var servesCells: Bool = false
     /// The node's own head; nil if the heads of peers don't matter.
     var head: ChainPosition?
     var isSyncing: Bool = false
     var load: GossipLoad = .init()
-    private var waiting = WaitingRequests()
+    /// When to serve waiting requests again.
+    var serveDue: Instant?
+    private var firstServed: Int = 0
     private var broadcastDue: Instant?
     private var announceDue: Instant?
     /// When to continue the passes over the pool (`PoolSync`), and to recheck the peers that `isOpen` excludes.
@@ -55,7 +62,7 @@ struct TransactionEgress: Sendable {
 
     var deadline: Instant? {
         .earliest(
-            .earliest(stem?.deadline, pollDue, waiting.deadline), broadcastDue,
+            .earliest(stem?.deadline, pollDue, serveDue), broadcastDue,
             .earliest(announceDue, schedule.nextTurn))
     }
 
@@ -63,7 +70,14 @@ struct TransactionEgress: Sendable {
         _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
     ) {
         if let due = stem?.deadline, due <= now { advanceStem(&peers, pool, now: now) }
-        if waiting.deadline != nil { serveWaiting(&peers, pool, &out, now: now) }
+        if let due = serveDue, due <= now {
+            serveDue = nil
+            // Each peer is first in turn, because the upload budget may suffice for only one.
+            firstServed += 1
+            for offset in peers.states.indices {
+                serveWaiting(of: (firstServed + offset) % peers.states.count, &peers, pool, &out, now: now)
+            }
+        }
         if let due = pollDue, due <= now {
             pollDue = nil
             for index in peers.states.indices { continueSync(&peers.states[index], pool, now: now) }
@@ -83,12 +97,14 @@ struct TransactionEgress: Sendable {
             announceDue = nil
             schedule.skipInterval()
         }
+        let isHurrying = hurries(peers) && availableUploadBytes == .max
         var direct: [Address: (extra: Int, isDirect: [Bool])] = [:]
         for hash in hashes {
             guard let entry = pool[hash] else { continue }
             let extra = extraPushes(of: entry)
             let known = direct[entry.sender].flatMap { $0.extra == extra ? $0.isDirect : nil }
-            let isDirect = known ?? choose(among: peers, for: entry)
+            let isDirect =
+                isHurrying ? peers.nearest(lacking: entry, choice, link) : known ?? choose(among: peers, for: entry)
             direct[entry.sender] = (extra, isDirect)
             let mayWait = isBusy && entry.isPushed && availableUploadBytes > 0
             let item = GossipPeer.Outgoing(hash: hash, isNew: true)
@@ -183,94 +199,13 @@ struct TransactionEgress: Sendable {
         }
     }
 
-    /// Responds to a request: at once, unless it begins with a large transaction.
-    mutating func respond(
-        to request: WaitingRequests.Request, _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions
-    ) {
-        let now = request.arrivedAt
-        let first = request.hashes.first { pool.contains($0) && stem?.hides($0, from: request.peer) != true }
-        let bytes = first.flatMap { pool[$0]?.pooled.size } ?? 0
-        if bytes > EthLimits.maxBroadcastTransactionBytes, waiting.append(request) {
-            serveWaiting(&peers, pool, &out, now: now)
-        } else {
-            serve(request, &peers, pool, &out, now: now)
-        }
-        flush(&peers, pool, &out, now: now)
-    }
-
-    private mutating func serveWaiting(
-        _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
-    ) {
-        while let request = waiting.popFirst(
-            now: now, where: { [availableUploadBytes] in availableUploadBytes > 0 && !$0.yields(to: peers, now: now) })
-        {
-            serve(request, &peers, pool, &out, now: now)
-        }
-    }
-
-    private mutating func serve(
-        _ request: WaitingRequests.Request, _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions,
-        now: Instant
-    ) {
-        guard let index = peers.index(of: request.peer) else { return }
-        let list = response(to: request.hashes, of: index, &peers, pool, now: now)
-        if availableUploadBytes < .max { availableUploadBytes = max(0, availableUploadBytes - list.payload.count) }
-        out.append(.send(.pooledTransactions(requestID: request.id, list), to: [request.peer]))
-    }
-
-    /// Returns the response to a request, in its order, with up to 2 MiB. Transactions that aren't in the pool are left out.
-    private func response(
-        to hashes: [Hash32], of index: Int, _ peers: inout GossipPeers, _ pool: TransactionPool,
-        now: Instant
-    ) -> EncodedList<PooledTransaction> {
-        let peer: Peer = peers.states[index].peer
-        let version: EthVersion = EthVersion(of: peer)
-        var (items, served): ([[UInt8]], [PoolEntry]) = ([], [])
-        var bytes: Int = 0
-        for hash in hashes {
-            guard bytes < EthLimits.softResponseBytes else { break }
-            guard stem?.hides(hash, from: peer) != true, let entry = pool[hash] else { continue }
-            // Encoding copies the blobs, so it comes after the checks.
-            let size = version.announcedSize(of: entry.pooled)
-            // If the peer's allowance is used up, or its output queue is full, it gets a shorter response, but at least
-            // one small transaction: an empty response would claim that we lack what we announced.
-            let isFree: Bool = items.isEmpty && size <= EthLimits.maxBroadcastTransactionBytes
-            guard isFree || bytes < availableUploadBytes else { break }
-            guard peers.states[index].served.take(Double(size), now: now) || isFree else { break }
-            let item = version.item(entry.pooled)
-            items.append(item)
-            served.append(entry)
-            bytes += item.count
-            peers.record(hash, at: index)
-        }
-        peers.states[index].announcements.recordFetches(served.count(where: \.isPushed))
-        // A request at the limits implies further requests, which pushes would duplicate.
-        if hashes.count < limits.hashesPerRequest, bytes + bytes / max(1, items.count) <= limits.bytesPerRequest {
-            resumePushing(after: served, to: index, &peers, pool)
-        }
-        return EncodedList(encoded: items)
-    }
-
-    /// Returns the task that answers a request for cells. Unknown and repeated transactions are left out, and all of them
-    /// are if the peer's allowance is used up.
-    ///
-    /// - Parameter pool: nil if the node serves no blobs.
-    func task(
-        _ id: UInt64, _ request: CellsRequest, of peer: inout GossipPeer, _ pool: TransactionPool?, now: Instant
-    ) -> CellsTask {
-        var seen: Set<Hash32> = []
-        let visible = request.hashes.filter { seen.insert($0).inserted && stem?.hides($0, from: peer.peer) != true }
-        let task: CellsTask = CellsTask(
-            requestID: id, transactions: visible.compactMap { pool?[$0]?.pooled }, cells: request.cells)
-        let isAllowed: Bool = peer.served.take(Double(min(task.bytes, EthLimits.softResponseBytes)), now: now)
-        return isAllowed ? task : CellsTask(requestID: id, transactions: [], cells: request.cells)
-    }
-
     /// Whether a peer is sent transactions now.
     ///
     /// - Parameter lag: the number of blocks by which this node may be behind the peer. One is usual while a block is imported.
     func isOpen(_ peer: borrowing GossipPeer, lag: UInt64 = 1, now: Instant) -> Bool {
         if !congested.isEmpty, congested.contains(peer.peer.connection) { return false }
+        // Its requests wait until the upload limits have released its earlier messages.
+        if !throttled.isEmpty, throttled.contains(peer.peer.connection), peer.requests.first != nil { return false }
         guard let since = peer.aheadSince, let head, peer.head?.isAhead(of: head, by: lag) ?? false else { return true }
         return !isSyncing && now - since >= Self.maxHold
     }
@@ -287,23 +222,6 @@ struct TransactionEgress: Sendable {
         }
         guard stem?.isWithheld(entry.hash) ?? false else { return nil }
         return "private: sent to outbound peers only for now (--private-transactions)"
-    }
-
-    /// Pushes the announced successors of transactions that a peer has just fetched. Otherwise a sender that keeps
-    /// sending would always have an announced predecessor, and never return to the faster path.
-    private func resumePushing(
-        after served: [PoolEntry], to index: Int, _ peers: inout GossipPeers, _ pool: TransactionPool
-    ) {
-        var seen: Set<Address> = []
-        for last in served.reversed() where seen.insert(last.sender).inserted {
-            let next: ArraySlice<PoolEntry> = (pool.queue(of: last.sender)?.ready(from: last.nonce &+ 1) ?? [])
-                .prefix(limits.hashesPerRequest)
-                .prefix { $0.isPushed && peers.knowledge(of: $0.hash, at: index) == .announced }
-            guard !next.isEmpty, choose(among: peers, for: last)[index] else { continue }
-            for entry in next {
-                peers.states[index].enqueue(.init(hash: entry.hash), inFull: true, limit: limits.queuePerPeer)
-            }
-        }
     }
 
     private mutating func advanceStem(_ peers: inout GossipPeers, _ pool: TransactionPool, now: Instant) {
@@ -324,11 +242,16 @@ struct TransactionEgress: Sendable {
     }
 
     /// Returns, for each peer, whether the transaction is pushed to it.
-    private func choose(among peers: GossipPeers, for entry: PoolEntry) -> [Bool] {
+    func choose(among peers: GossipPeers, for entry: PoolEntry) -> [Bool] {
         var isDirect: [Bool] = Array(repeating: false, count: peers.states.count)
         let chosen = peers.nodes { choice.indices($0, topic: entry.sender.bytes, extra: extraPushes(of: entry)) }
         for index in chosen { isDirect[index] = true }
         return isDirect
+    }
+
+    /// Whether the node spends bytes to save time: it is idle, and has few peers, whose distances it knows.
+    func hurries(_ peers: borrowing GossipPeers) -> Bool {
+        load.isIdle && peers.states.count <= AnnouncementSchedule.maxSparsePeers && !link.roundTrips.isEmpty
     }
 
     private mutating func flushTransactions(
@@ -361,6 +284,7 @@ struct TransactionEgress: Sendable {
     ) {
         var packets: PacketGrouping = PacketGrouping()
         var largest: Int = 0
+        let isHurrying = hurries(peers)
         for index in peers.states.indices
         where peers.states[index].announcements.isDue && isOpen(peers.states[index], now: now) {
             let promptCount = peers.states[index].announcements.promptCount
@@ -370,7 +294,7 @@ struct TransactionEgress: Sendable {
                 largest = max(largest, min(hashes.count, promptCount))
                 // A short ID saves bytes only if the transaction will probably arrive without a request.
                 let rest: [Hash32] = peers.shortIDs.announce(hashes, to: peer) {
-                    areNew && pool[$0]?.isPushed == true
+                    areNew && !isHurrying && pool[$0]?.isPushed == true
                 }
                 packets.add(rest, to: peer)
             }

@@ -42,19 +42,15 @@ extension TransactionFetcher {
 
         var stage = Stage.waiting
         var announcers: [Announcer]
-        /// When `arrivalWait` ends, if the hash was queued earlier. Then a pending request no longer keeps other announcers from
-        /// being asked.
-        var earlyUntil: Instant?
         /// Whether it is in the fetcher's list of `incomplete` transactions.
         var expires: Bool = false
 
         /// Whether it is a queued blob transaction that no announcers can complete.
         var isIncomplete: Bool { stage == .queued && announcers.allSatisfy(\.sendsCells) && !hasEnoughCells }
 
-        /// Whether an announcer may be asked, if its response is expected at this time.
-        func mayBeRequested(from index: Int, expected: Instant) -> Bool {
-            stage == .queued && earlyUntil.map { expected <= $0 } ?? true
-                && (!announcers[index].sendsCells || hasEnoughCells)
+        /// Whether an announcer may be asked.
+        func mayBeRequested(from index: Int) -> Bool {
+            stage == .queued && (!announcers[index].sendsCells || hasEnoughCells)
         }
 
         /// Whether the announcers that send cells have enough of them together.
@@ -64,14 +60,6 @@ extension TransactionFetcher {
     }
 
     struct Source: Sendable {
-        /// A request that awaits its response.
-        struct Flight: Sendable {
-            let id: UInt64
-            let hashes: [Hash32]
-            let sentAt: Instant
-            var isLate: Bool = false
-        }
-
         let peer: Peer
         /// The number of wanted hashes that it has announced.
         var count = 0
@@ -82,22 +70,33 @@ extension TransactionFetcher {
         var line: HashLine
         /// Like `line`, for the transactions that it sends without their blobs. They need room in the `CellFetcher`.
         var cellLine: HashLine
+        /// The hashes that left `line` while the budget had no room for their transactions.
+        var largeLine: HashLine
         /// When it last announced a transaction that waits for a push.
         var lastWait: Instant?
-        var flight: Flight?
         /// The ids of the latest requests that were given up. Responses to them are ignored.
         var givenUp: [UInt64] = []
         /// The number of requested transactions that it lacked, minus those that it delivered; at most one more than
         /// `maxLacking`.
         var lacking = 0
         /// How long its last response took.
-        var responseTime: Duration = .zero
+        var responseTime: Duration
 
         init(_ peer: Peer, capacity: Int) {
             self.peer = peer
+            responseTime = peer.traits.roundTrip
             announced = HashLine(capacity: 2 * capacity)
             line = HashLine(capacity: 2 * capacity)
             cellLine = HashLine(capacity: 2 * capacity)
+            largeLine = HashLine(capacity: 2 * capacity)
+        }
+
+        var hasQueued: Bool { !line.isEmpty || !cellLine.isEmpty || !largeLine.isEmpty }
+
+        /// Removes the next hash from the lines that have room.
+        mutating func popFirst(isLarge: Bool, hasCells: Bool) -> Hash32? {
+            (isLarge ? largeLine.popFirst() : nil) ?? line.popFirst()
+                ?? (isLarge && hasCells ? cellLine.popFirst() : nil)
         }
     }
 }

@@ -10,25 +10,13 @@ import StarlingSansIO
 ///
 /// A hash first waits while a push is likely (`PushDelay`). Then it is queued, and then fetched. It is removed when the
 /// transaction arrives from any peer (with valid blobs, if it has any), or when no announcer is left. A peer has at most one
-/// pending request. After a timeout it gets no request until it has responded, or a minute has passed.
-///
-/// A request before the end of `arrivalWait` is *early*. It goes only to a peer that should respond by then, and if that peer
-/// hasn't, the other announcers are asked. So a peer gains nothing by announcing first.
+/// pending request, and `FetchBudget` limits all of them together. If a request is late (`PendingFetch`), the other announcers are
+/// asked, so a peer gains little by announcing first.
 ///
 /// The cost of an announcement is proportional to its length. Counts are kept up to date, and a queued hash is added to
 /// each announcer's own queue (`Source.line`), so no search is needed.
 struct TransactionFetcher: Sendable {
     typealias Entry = TransactionAnnouncements.Entry
-
-    /// A request to be sent.
-    struct Request: Sendable {
-        let id: UInt64
-        let peer: Peer
-        let hashes: [Hash32]
-    }
-
-    /// How long a late request blocks further requests to its peer.
-    private static let lateRequestTimeout: Duration = .seconds(55)
 
     /// How long a blob transaction waits for announcers with enough cells.
     private static let cellsWait: Duration = .seconds(30)
@@ -40,14 +28,13 @@ struct TransactionFetcher: Sendable {
     private var sources: [ConnectionID: Source] = [:]
     /// The keys of `sources`, ascending.
     private var order: [ConnectionID] = []
-    /// Hashes that may still be pushed, with the ends of their `pushDelay` and of their `arrivalWait`.
-    private var early: Deque<(hash: Hash32, due: Instant, until: Instant)> = []
-    /// Hashes with the end of their `arrivalWait`.
+    private var flights: [ConnectionID: TransactionRequest] = [:]
+    /// Hashes that may still be pushed, with the end of their `pushDelay`.
     private var waiting = Deque<(hash: Hash32, due: Instant)>()
     /// Blob transactions of which too few cells were announced, with the time at which they are given up.
     private var incomplete: Deque<(hash: Hash32, due: Instant)> = []
-    private var timeouts = DeadlineHeap<ConnectionID>()
-    private var nextTimeout: Instant?
+    /// The earliest `PendingFetch.checkAt`.
+    private var nextCheck: Instant?
     private var nextRequestID: UInt64
     private var random: NodeRandom
 
@@ -58,8 +45,20 @@ struct TransactionFetcher: Sendable {
         nextRequestID = self.random.next()
     }
 
-    var deadline: Instant? {
-        .earliest(.earliest(early.first?.due, waiting.first?.due), incomplete.first?.due, nextTimeout)
+    var deadline: Instant? { .earliest(waiting.first?.due, incomplete.first?.due, nextCheck) }
+
+    /// The responses that aren't late, in any order.
+    var expected: [Downlink.Expectation] {
+        flights.values.compactMap { $0.fetch.stage == .expected ? $0.fetch.response : nil }
+    }
+
+    /// How long the link may have room for a response before it is late. It follows the fastest peer, so no peer can lengthen it.
+    func patience(for peer: Peer) -> Duration {
+        var fastest: Duration?
+        for index in sources.values.indices where sources.values[index].peer != peer {
+            fastest = min(fastest ?? sources.values[index].responseTime, sources.values[index].responseTime)
+        }
+        return peer.scaled(limits.patience) + min((fastest ?? .zero) * 2, peer.scaled(limits.requestTimeout) / 2)
     }
 
     mutating func peerJoined(_ peer: Peer) {
@@ -72,7 +71,7 @@ struct TransactionFetcher: Sendable {
     mutating func peerLeft(_ peer: Peer) {
         guard let source = sources.removeValue(forKey: peer.connection) else { return }
         order.removeAll { $0 == peer.connection }
-        setTimeout(of: peer.connection, nil)
+        flights[peer.connection] = nil
         for hash in source.announced.hashes { abandon(hash, by: peer.connection) }
     }
 
@@ -85,11 +84,11 @@ struct TransactionFetcher: Sendable {
 
     /// Records an announcement of an unknown transaction. Beyond the limits it is ignored.
     ///
-    /// - Parameter isOverdue: whether the node has already waited for the transaction, after its short ID arrived.
+    /// - Parameter mayWait: whether to wait for a push.
     /// - Parameter isBeingChecked: whether a copy with blobs has arrived, which may still fail.
     /// - Returns: whether the hash is queued, so that `advance` may request it now.
     mutating func announced(
-        _ offer: GossipPeer.Offer, by peer: Peer, isOverdue: Bool = false, isBeingChecked: Bool = false, now: Instant
+        _ offer: GossipPeer.Offer, by peer: Peer, mayWait: Bool = true, isBeingChecked: Bool = false, now: Instant
     ) -> Bool {
         let (entry, connection) = (offer.entry, peer.connection)
         guard !isAnnounced(entry.hash, by: connection) else { return announcedAgain(offer, by: connection) }
@@ -100,8 +99,11 @@ struct TransactionFetcher: Sendable {
         if wanted[entry.hash]?.announcers.append(announcer) == nil {
             var new = Wanted(stage: isBeingChecked ? .checking : .queued, announcers: [announcer])
             // A transaction that the peer has offered before won't be pushed again.
-            if offer.isStated, !offer.isBlob, !(isOverdue && pushDelay.isAtLimit) {
-                wait(for: entry.hash, isOverdue ? .zero : delay(of: entry, from: connection, now: now), &new, now: now)
+            if mayWait, offer.isStated, !offer.isBlob, case let delay = delay(of: entry, from: connection, now: now),
+                delay > .zero
+            {
+                new.stage = .waiting
+                waiting.append((entry.hash, now + delay))
             }
             wanted[entry.hash] = new
         }
@@ -122,14 +124,6 @@ struct TransactionFetcher: Sendable {
         return pushDelay.wait
     }
 
-    private mutating func wait(for hash: Hash32, _ delay: Duration, _ new: inout Wanted, now: Instant) {
-        let until = now + limits.arrivalWait
-        waiting.append((hash, until))
-        guard delay > .zero else { return new.earlyUntil = until }
-        new.stage = .waiting
-        if delay < limits.arrivalWait { early.append((hash, now + delay, until)) }
-    }
-
     /// Learns from a message whether the node waits too briefly or too long for pushes.
     mutating func adjustDelay(
         to transactions: [PooledTransaction], isPushed: Bool, _ shortIDs: borrowing ShortIDExchange
@@ -137,12 +131,11 @@ struct TransactionFetcher: Sendable {
         if isPushed, pushDelay.isAtLimit { return }
         for pooled in transactions where pooled.transaction.isSmall {
             if !isPushed, contains(pooled.hash) { return pushDelay.requestWasNeeded() }
-            if isPushed, isEarly(pooled.hash) || shortIDs.wasExpanded(pooled.hash) { return pushDelay.pushWasLate() }
+            if isPushed, wanted[pooled.hash]?.stage ?? .waiting != .waiting || shortIDs.wasExpanded(pooled.hash) {
+                return pushDelay.pushWasLate()
+            }
         }
     }
-
-    /// Whether the node has stopped waiting for a push before the end of `arrivalWait`.
-    private func isEarly(_ hash: Hash32) -> Bool { wanted[hash]?.earlyUntil != nil }
 
     /// The connections of the peers that have announced a wanted transaction.
     func announcers(of hash: Hash32) -> [ConnectionID] { wanted[hash]?.announcers.map(\.connection) ?? [] }
@@ -160,11 +153,10 @@ struct TransactionFetcher: Sendable {
     mutating func forget(_ hash: Hash32) { _ = remove(hash) }
 
     /// Returns the request that a peer has responded to, in time or late; nil if there was none.
-    mutating func answered(_ id: UInt64, by peer: Peer, now: Instant) -> Source.Flight? {
-        guard let flight = sources[peer.connection]?.flight, flight.id == id else { return nil }
-        sources[peer.connection]?.flight = nil
-        sources[peer.connection]?.responseTime = now - flight.sentAt
-        setTimeout(of: peer.connection, nil)
+    mutating func answered(_ id: UInt64, by peer: Peer, now: Instant) -> TransactionRequest? {
+        guard let flight = flights[peer.connection], flight.id == id else { return nil }
+        flights[peer.connection] = nil
+        sources[peer.connection]?.responseTime = now - flight.fetch.response.sentAt
         return flight
     }
 
@@ -180,7 +172,7 @@ struct TransactionFetcher: Sendable {
     ///
     /// An honest peer may lack what it announced, because the transaction has since been replaced, evicted or mined. So
     /// this is no offence, but a peer that lacks many more than it delivers is asked last.
-    mutating func settle(_ flight: Source.Flight, delivered: Set<Hash32>, by peer: Peer) {
+    mutating func settle(_ flight: TransactionRequest, delivered: Set<Hash32>, by peer: Peer) {
         let last = flight.hashes.lastIndex { delivered.contains($0) } ?? flight.hashes.endIndex - 1
         var change = -delivered.count
         for (index, hash) in flight.hashes.enumerated() where !delivered.contains(hash) {
@@ -196,96 +188,99 @@ struct TransactionFetcher: Sendable {
         sources[peer.connection]?.lacking = min(max(0, lacking), limits.maxLacking + 1)
     }
 
-    /// Handles what is due: reports the peers whose requests have timed out, and sends new requests.
-    ///
-    /// - Parameter cells: has the transactions that wait for their blobs. A peer is asked for no more than fit there.
-    mutating func advance(_ out: inout Outbox<TransactionGossipAction>, cells: CellFetcher, now: Instant) {
-        defer { nextTimeout = timeouts.next }
-        while let connection = timeouts.popDue(now) {
-            guard let source = sources[connection], let flight = source.flight else { continue }
-            if flight.isLate {
-                sources[connection]?.flight = nil
-                sources[connection]?.lacking = limits.maxLacking + 1
-                sources[connection]?.givenUp = source.givenUp.suffix(15) + [flight.id]
-                for hash in flight.hashes { abandon(hash, by: connection) }
-            } else {
-                out.append(.offence(.requestTimeout, by: source.peer))
-                sources[connection]?.flight?.isLate = true
-                sources[connection]?.responseTime = now - flight.sentAt
-                timeouts.set(connection, to: now + source.peer.scaled(Self.lateRequestTimeout))
+    /// Handles the requests that are late, and the hashes whose waits have ended.
+    mutating func expire(_ link: Downlink, _ out: inout Outbox<TransactionGossipAction>, now: Instant) {
+        for connection in nextCheck ?? .distantFuture <= now ? flights.keys.sorted() : [] {
+            while let stage = flights[connection]?.fetch.advance(link, timeout: limits.requestTimeout, now: now),
+                let flight = flights[connection]
+            {
+                switch stage {
+                case .expected: break
                 // The other announcers are asked next. This one stays, because its response may be cut off.
-                for hash in flight.hashes where wanted[hash]?.stage == .fetching(connection) { queue(hash) }
+                case .late: for hash in flight.hashes where wanted[hash]?.stage == .fetching(connection) { queue(hash) }
+                case .timedOut: out.append(.offence(.requestTimeout, by: flight.fetch.peer))
+                case .abandoned:
+                    flights[connection] = nil
+                    let givenUp = sources[connection]?.givenUp ?? []
+                    sources[connection]?.lacking = limits.maxLacking + 1
+                    sources[connection]?.givenUp = givenUp.suffix(15) + [flight.id]
+                    for hash in flight.hashes { abandon(hash, by: connection) }
+                }
             }
         }
         endWaits(now: now)
-        for request in requests(cells, now: now) {
-            out.append(.send(.getPooledTransactions(requestID: request.id, request.hashes), to: [request.peer]))
-        }
     }
 
-    /// Creates a request for each idle peer that has announced something queued. A random peer comes first, so that the
-    /// load is spread.
-    private mutating func requests(_ cells: CellFetcher, now: Instant) -> [Request] {
-        guard !order.isEmpty, !wanted.isEmpty else { return [] }
-        var requests: [Request] = []
+    /// Sends a request to each idle peer that has announced something queued, as far as the budget allows. A random peer comes
+    /// first, so that the load is spread.
+    ///
+    /// - Parameter cells: has the transactions that wait for their blobs. A peer is asked for no more than fit there.
+    mutating func request(
+        _ budget: inout FetchBudget, _ out: inout Outbox<TransactionGossipAction>, cells: CellFetcher, now: Instant
+    ) {
+        defer { nextCheck = flights.values.lazy.map(\.fetch.checkAt).min() }
+        guard !order.isEmpty, !wanted.isEmpty else { return }
         let start = Int.random(in: 0..<order.count, using: &random)
         let idle: [(peer: Peer, isReliable: Bool)] = (order[start...] + order[..<start]).compactMap(idlePeer)
-        for (peer, isReliable) in idle.filter(\.isReliable) + idle.filter({ !$0.isReliable }) {
+        for (peer, _) in idle.filter(\.isReliable) + idle.filter({ !$0.isReliable }) {
             let connection: ConnectionID = peer.connection
-            let expected = isReliable ? now + (sources[connection]?.responseTime ?? .zero) : .distantFuture
-            let hashes = claim(connection, cellRoom: cells.room(for: connection), expected: expected, now: now)
+            let limit = budget.hasRoom(for: connection) ? min(limits.bytesPerRequest, budget.link.budget) : nil
+            let (hashes, bytes) = claim(connection, upTo: limit, cellRoom: cells.room(for: connection), now: now)
             guard !hashes.isEmpty else { continue }
-            let request = Request(id: nextRequestID, peer: peer, hashes: hashes)
+            let fetch = budget.request(bytes: bytes, of: peer, patience: patience(for: peer), now: now)
+            flights[connection] = TransactionRequest(id: nextRequestID, hashes: hashes, fetch: fetch)
+            out.append(.send(.getPooledTransactions(requestID: nextRequestID, hashes), to: [peer]))
             nextRequestID &+= 1
-            sources[connection]?.flight = Source.Flight(id: request.id, hashes: hashes, sentAt: now)
-            setTimeout(of: connection, now + peer.scaled(limits.requestTimeout))
-            requests.append(request)
         }
-        return requests
     }
 
     /// The peer of a connection, if it has no pending request and its lines aren't empty.
     private func idlePeer(_ connection: ConnectionID) -> (peer: Peer, isReliable: Bool)? {
-        guard let source = sources[connection], source.flight == nil, !(source.line.isEmpty && source.cellLine.isEmpty)
+        guard flights[connection] == nil, let source = sources[connection], source.hasQueued
         else { return nil }
         return (source.peer, source.lacking <= limits.maxLacking)
     }
 
-    /// Takes the first queued hashes from the peer's lines, up to the limits of a request.
+    /// Takes the first queued hashes from the peer's lines, up to the limits of a request, and returns them with their size.
     ///
-    /// - Parameter expected: when the peer would respond.
-    private mutating func claim(_ connection: ConnectionID, cellRoom: Int, expected: Instant, now: Instant) -> [Hash32]
+    /// - Parameter limit: the size that only the last transaction may exceed; nil if the budget is used up, so that only small
+    ///   ones are requested.
+    private mutating func claim(_ connection: ConnectionID, upTo limit: Int?, cellRoom: Int, now: Instant)
+        -> (hashes: [Hash32], bytes: Int)
     {
         var hashes: [Hash32] = []
         var bytes = 0
         var cellRoom = cellRoom
         // Stop if another transaction of average size wouldn't fit: votes and blocks wait behind the response.
-        while hashes.count < limits.hashesPerRequest, bytes + bytes / max(1, hashes.count) <= limits.bytesPerRequest,
-            let hash = sources[connection]?.line.popFirst()
-                ?? (cellRoom > 0 ? sources[connection]?.cellLine.popFirst() : nil)
+        while hashes.count < limits.hashesPerRequest,
+            bytes + bytes / max(1, hashes.count) <= limit ?? FetchBudget.freeBytes,
+            let hash = sources[connection]?.popFirst(isLarge: limit != nil, hasCells: cellRoom > 0)
         {
-            guard let index = wanted[hash]?.announcers.firstIndex(where: { $0.connection == connection }) else {
+            let index = wanted[hash]?.announcers.firstIndex { $0.connection == connection }
+            let announcer = index.flatMap {
+                wanted[hash]?.mayBeRequested(from: $0) == true ? wanted[hash]?.announcers[$0] : nil
+            }
+            if limit == nil, announcer?.size ?? 0 > FetchBudget.freeBytes,
+                var source = sources.removeValue(forKey: connection)
+            {
+                source.largeLine.append(hash) { isAnnounced($0, by: connection) }
+                sources[connection] = source
                 continue
             }
-            wanted[hash]?.announcers[index].isInLine = false
-            guard wanted[hash]?.mayBeRequested(from: index, expected: expected) == true else {
+            if let index { wanted[hash]?.announcers[index].isInLine = false }
+            guard let announcer else {
                 if wanted[hash]?.isIncomplete == true, wanted[hash]?.expires == false {
                     wanted[hash]?.expires = true
                     incomplete.append((hash, now + Self.cellsWait))
                 }
                 continue
             }
-            if wanted[hash]?.announcers[index].sendsCells == true { cellRoom -= 1 }
+            if announcer.sendsCells { cellRoom -= 1 }
             wanted[hash]?.stage = .fetching(connection)
             hashes.append(hash)
-            bytes += Int(wanted[hash]?.announcers[index].size ?? 0)
+            bytes += Int(announcer.size)
         }
-        return hashes
-    }
-
-    private mutating func setTimeout(of connection: ConnectionID, _ moment: Instant?) {
-        timeouts.set(connection, to: moment)
-        nextTimeout = timeouts.next
+        return (hashes, bytes)
     }
 
     private func isAnnounced(_ hash: Hash32, by connection: ConnectionID) -> Bool {
@@ -297,24 +292,11 @@ struct TransactionFetcher: Sendable {
 extension TransactionFetcher {
     /// Queues the hashes whose waits have ended, and gives up incomplete ones.
     private mutating func endWaits(now: Instant) {
-        if let due = early.first?.due, due <= now {
-            let horizon = now + pushDelay.slack
-            while let (hash, due, until) = early.first, due <= horizon || wanted[hash]?.stage != .waiting {
-                early.removeFirst()
-                guard wanted[hash]?.stage == .waiting else { continue }
-                wanted[hash]?.earlyUntil = until
-                queue(hash)
-            }
-        }
         if let due = waiting.first?.due, due <= now {
-            // An early request gets all of its time.
-            while let (hash, due) = waiting.first,
-                due <= now + (isEarly(hash) ? .zero : limits.gatherSlack) || wanted[hash] == nil
-            {
+            let horizon = now + pushDelay.slack
+            while let (hash, due) = waiting.first, due <= horizon || wanted[hash]?.stage != .waiting {
                 waiting.removeFirst()
-                guard isEarly(hash) || wanted[hash]?.stage == .waiting else { continue }
-                wanted[hash]?.earlyUntil = nil
-                if wanted[hash]?.stage != .checking { queue(hash) }
+                if wanted[hash]?.stage == .waiting { queue(hash) }
             }
         }
         while let (hash, due) = incomplete.first, due <= now {
@@ -324,12 +306,15 @@ extension TransactionFetcher {
     }
 
     /// Queues a hash: adds it to the lines of its announcers.
-    private mutating func queue(_ hash: Hash32) {
+    ///
+    /// - Parameter withCells: whether that includes those that send it without its blobs.
+    private mutating func queue(_ hash: Hash32, withCells: Bool = true) {
         guard var known = wanted.removeValue(forKey: hash) else { return }
         known.stage = .queued
         for index in known.announcers.indices where !known.announcers[index].isInLine {
             let connection = known.announcers[index].connection
-            guard var source = sources.removeValue(forKey: connection) else { continue }
+            guard withCells || !known.announcers[index].sendsCells, var source = sources.removeValue(forKey: connection)
+            else { continue }
             known.announcers[index].isInLine = true
             if known.announcers[index].sendsCells {
                 source.cellLine.append(hash) { isAnnounced($0, by: connection) }
@@ -403,13 +388,21 @@ extension TransactionFetcher {
 
     func contains(_ hash: Hash32) -> Bool { wanted[hash] != nil }
 
+    /// Lets the announcers that send whole transactions deliver one whose cells are late.
+    mutating func cellsAreLate(of hash: Hash32) {
+        guard let known = wanted[hash], known.stage == .checking, !known.announcers.allSatisfy(\.sendsCells) else {
+            return
+        }
+        queue(hash, withCells: false)
+    }
+
     /// Removes an announcer that has sent no cells.
     mutating func lacksCells(of hash: Hash32, _ connection: ConnectionID) { abandon(hash, by: connection) }
 
     /// The announcers to ask for cells, the least suspect first. Cells of several peers are combined only if none has enough,
     /// because false ones then have no known sender.
-    func cellHolders(of hash: Hash32) -> [Wanted.Announcer] {
-        let holders = (wanted[hash]?.announcers ?? []).filter(\.sendsCells)
+    func cellHolders(of hash: Hash32, besides excluded: Set<ConnectionID> = []) -> [Wanted.Announcer] {
+        let holders = (wanted[hash]?.announcers ?? []).filter { $0.sendsCells && !excluded.contains($0.connection) }
         return holders.contains(where: \.hasEnoughCells)
             ? holders.filter(\.hasEnoughCells) : holders.sorted { $0.strikes < $1.strikes }
     }

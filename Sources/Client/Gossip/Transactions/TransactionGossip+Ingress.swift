@@ -26,6 +26,7 @@ extension TransactionGossip {
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
         var isQueued: Bool = false
+        let isHurrying = egress.hurries(peers)
         let usable = cells.usable(announcements.cells, of: peer)
         for entry in announcements.entries {
             let offer = GossipPeer.Offer(entry: entry, isStated: true, cells: usable)
@@ -37,8 +38,8 @@ extension TransactionGossip {
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
                 peers.postpone(offer, of: index, now: now)
             } else {
-                let isOverdue = peers.shortIDs.wasExpanded(entry.hash)
-                let isDue = fetcher.announced(offer, by: peer, isOverdue: isOverdue, isBeingChecked: !isNew, now: now)
+                let mayWait = !isHurrying && !peers.shortIDs.wasExpanded(entry.hash)
+                let isDue = fetcher.announced(offer, by: peer, mayWait: mayWait, isBeingChecked: !isNew, now: now)
                 isQueued = isQueued || isDue || !isNew
             }
         }
@@ -47,8 +48,12 @@ extension TransactionGossip {
 
     /// Handles timeouts, and requests the cells and transactions that are due.
     mutating func advanceFetches(now: Instant) {
-        cells.advance(peers, &fetcher, &actions, now: now)
-        fetcher.advance(&actions, cells: cells, now: now)
+        cells.expire(egress.link, &fetcher, &actions, now: now)
+        fetcher.expire(egress.link, &actions, now: now)
+        var budget = FetchBudget(egress.link, expected: fetcher.expected + cells.expected)
+        cells.request(peers, &fetcher, &budget, &actions, now: now)
+        fetcher.request(&budget, &actions, cells: cells, now: now)
+        linkLoad = budget.load
     }
 
     mutating func receivedAnswer(
@@ -70,7 +75,7 @@ extension TransactionGossip {
             actions.append(.fault(.unrequested, by: peer))
         } else {
             if !transactions.isEmpty {
-                let latency = now - flight.sentAt
+                let latency = now - flight.fetch.response.sentAt
                 actions.append(.credit(.usefulResponse, to: peer, bytes: list.payload.count, latency: latency))
             }
             let isElided = { version.hasCells && $0.sidecar != nil } as (PooledTransaction) -> Bool
@@ -99,7 +104,7 @@ extension TransactionGossip {
             takesOffers(of: index, now: now) ? limits.validatingPerPeer - peers.states[index].validating.count : 0
         let head: Hash32? = isPushed && peers.states[index].head?.hash == egress.head?.hash ? egress.head?.hash : nil
         var fresh: [PooledTransaction] = []
-        fetcher.adjustDelay(to: transactions, isPushed: isPushed, peers.shortIDs)
+        if !egress.hurries(peers) { fetcher.adjustDelay(to: transactions, isPushed: isPushed, peers.shortIDs) }
         for transaction in transactions {
             peers.record(transaction.hash, at: index)
             recordArrival(of: transaction.hash)

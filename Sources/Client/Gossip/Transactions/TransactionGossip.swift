@@ -26,17 +26,23 @@ package struct TransactionGossip: Sendable {
     /// Whether blob transactions are accepted, and their cells served. Set it only if the node has a blob verifier.
     package var takesBlobs: Bool {
         get { cells.isEnabled }
-        set { cells.isEnabled = newValue }
+        set {
+            cells.isEnabled = newValue
+            egress.servesCells = newValue
+        }
     }
 
-    /// The number of bytes that may be sent now. At zero, transactions are only announced, and responses are short.
-    package var availableUploadBytes: Int {
-        get { egress.availableUploadBytes }
-        set { egress.availableUploadBytes = newValue }
+    /// Takes over what the node knows about its links: the upload capacity, the peers that are behind, and its `Downlink`.
+    /// Without upload capacity, transactions are only announced, and responses are short.
+    package mutating func updateLinks<Event>(from node: borrowing HostContext<Event>) {
+        egress.availableUploadBytes = node.availableUploadBytes
+        egress.congested = node.congested
+        egress.throttled = node.throttled
+        egress.link = node.downlink
     }
 
-    /// Sets the peers that read more slowly than this node sends.
-    package mutating func setCongested(_ connections: Set<ConnectionID>) { egress.congested = connections }
+    /// The part of `Downlink.budget` that pending requests take.
+    package internal(set) var linkLoad: Int = 0
 
     var egress: TransactionEgress
     var fetcher: TransactionFetcher
@@ -185,12 +191,12 @@ package struct TransactionGossip: Sendable {
         case .newPooledTransactionHashes(let announcements):
             receivedAnnouncements(announcements, from: peer, pool: pool, now: now)
         case .getPooledTransactions(let id, let hashes):
-            egress.respond(to: .init(id: id, hashes: hashes, peer: peer, arrivedAt: now), &peers, pool, &actions)
+            egress.respond(to: .init(id: id, hashes: hashes, arrivedAt: now), of: index, &peers, pool, &actions)
         case .pooledTransactions(let id, let list):
             receivedAnswer(id, list, from: peer, pool: pool, now: now)
         case .getCells(let id, let request):
-            let source: TransactionPool? = takesBlobs ? pool : nil
-            actions.append(.serve(egress.task(id, request, of: &peers.states[index], source, now: now), to: peer))
+            let waiting = WaitingRequests.Request(id: id, hashes: request.hashes, cells: request.cells, arrivedAt: now)
+            egress.respond(to: waiting, of: index, &peers, pool, &actions)
         case .cells(let id, let response): receivedCells(id, response, from: peer, pool: pool, now: now)
         case .status, .newBlockHashes, .getBlockHeaders, .blockHeaders, .getBlockBodies, .blockBodies, .newBlock,
             .getReceipts, .receipts, .blockRangeUpdate, .getBlockAccessLists, .blockAccessLists:

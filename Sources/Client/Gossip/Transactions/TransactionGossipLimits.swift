@@ -31,7 +31,9 @@ package struct TransactionGossipLimits: Hashable, Sendable {
     package var arrivalWait = Duration.milliseconds(500)
     /// Hashes that become due within this time are requested along with those that are due. It shrinks with the wait.
     package var gatherSlack = Duration.milliseconds(100)
-    /// The timeout of a request.
+    /// How long the link may have room for a response, besides two round trips, before other announcers are asked too.
+    package var patience = Duration.milliseconds(500)
+    /// How long it may have room before the peer is reported for a timeout.
     package var requestTimeout = Duration.seconds(5)
     /// The maximum number of hashes in a request.
     package var hashesPerRequest = EthLimits.maxRequestedTransactions
@@ -61,8 +63,7 @@ package struct TransactionGossipLimits: Hashable, Sendable {
     /// How long a permanently rejected transaction isn't requested again.
     package var refusalLifetime = Duration.seconds(300)
 
-    /// The bytes of transactions that one peer may fetch at once. Beyond that, a response has at most one small
-    /// transaction.
+    /// The bytes of transactions that one peer may fetch at once. Beyond that, responses are shorter and wait.
     package var servedBurst = 16 << 20
     /// The bytes of transactions that one peer may fetch per second.
     package var servedPerSecond = 4 << 20

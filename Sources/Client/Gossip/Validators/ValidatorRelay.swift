@@ -191,10 +191,10 @@ package struct ValidatorRelay: Capability {
         let id = message.subject
         switch message.body {
         case .getOutline:
-            return node.respond(with: BFTMessage(offered.serve(nil, of: id, to: peer), about: id), to: peer)
+            return node.sendReliably(BFTMessage(offered.serve(nil, of: id, to: peer), about: id), to: [peer])
         case .getTransactions(let indices):
             let response = offered.serve(indices, of: id, to: peer, capacity: node.availableUploadBytes)
-            return node.respond(with: BFTMessage(response, about: id), to: peer)
+            return node.sendReliably(BFTMessage(response, about: id), to: [peer])
         case .have:
             judged.expire(node.now)
             unjudged.addAnnouncer(peer, of: id, among: node.peers)

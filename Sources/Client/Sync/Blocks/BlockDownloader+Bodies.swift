@@ -1,13 +1,37 @@
-import StarlingBlockImport
 import StarlingBlocks
-import StarlingConsensusAPI
 import StarlingDevP2P
 import StarlingEthWire
+import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 
-// Downloads bodies from all peers, and imports complete blocks.
+// Downloads bodies: those of a session from its own peer, and those of the leading session from all peers. A body that several
+// sessions need is downloaded once.
 extension BlockDownloader {
+    /// The bytes that a session's queue may still take.
+    func room(of id: ConnectionID) -> Int {
+        let share = id == lead ? limits.maxQueuedBytes - retained.bytes - (importing?.bytes ?? 0) : limits.maxRivalBytes
+        return share - (queues[id]?.bytes ?? 0)
+    }
+
+    /// Whether a peer serves the bodies of another peer's session: the leading one, unless their chains may differ.
+    func isHelping(_ peer: Peer, _ id: ConnectionID) -> Bool {
+        guard id == lead, id != peer.connection else { return false }
+        return sessions[peer.connection].map { !$0.hasLacked && ($0.hasYielded || !$0.hasQueuedBlocks) } ?? true
+    }
+
+    mutating func requestBodies(_ now: Instant, _ scheduler: inout DownloadScheduler) {
+        guard queues.values.contains(where: { !$0.isEmpty }) else { return scheduler.setIdle(.blocks, now: now) }
+        // However many requests other peers hold, each rival gets the chance to prove its own headers.
+        for id in ranking.dropFirst() where queues[id]?.isFirstMissing == true {
+            guard let record = scheduler.peers[id]?[.blocks], record.pendingCount == 0, !record.isPaused(now: now),
+                let offer = scheduler.offer(.blocks, of: id)
+            else { continue }
+            _ = request(offer, now, &scheduler)
+        }
+        assign(.blocks, preferring: lead, now, &scheduler)
+    }
+
     /// Handles a response. Its request may belong to an earlier session, so blocks are identified by their hashes.
     mutating func handleBodies(
         _ bodies: EncodedList<BlockBody>, _ request: DownloadRequest, _ now: Instant,
@@ -16,15 +40,16 @@ extension BlockDownloader {
         guard case .bodies(let headers) = request.content else { return }
         guard bodies.count <= headers.count else { return reject(request, as: .protocolBreach, now, &scheduler) }
         let requested = request.blocks
-        guard bodies.count > 0 else { return bodiesChecked([], requested, request, outcome: .surplus, &scheduler) }
+        guard bodies.count > 0 else { return bodiesChecked([], requested, request, outcome: .surplus, now, &scheduler) }
         scheduler.resize(after: request, count: bodies.count)
-        release(request, now, &scheduler)
+        reopen(request, now, &scheduler)
         // Another peer may have been faster.
-        let answered = requested.prefix(bodies.count).filter {
-            queue.contains($0) ? queue.lacksBody($0.number) : $0.number > max(local.number, importing?.lastNumber ?? 0)
+        let answered = requested.prefix(bodies.count).filter { block in
+            guard queues.values.hold(block) else { return block.number > max(local.number, importing?.lastNumber ?? 0) }
+            return queues.values.contains { $0.contains(block) && $0.lacksBody(block.number) }
         }
         guard !answered.isEmpty else { return scheduler.finish(request, .surplus) }
-        queue.markInFlight(queue.lacking(answered), by: request.id)
+        queues.values.update { $0.markInFlight($0.lacking(answered), by: request.id) }
         run(
             .bodies(bodies, headers.map(\.header)),
             context: .bodies(answered, request, count: bodies.count, bytes: bodies.payload.count))
@@ -33,114 +58,66 @@ extension BlockDownloader {
     /// - Parameter outcome: nil if a body matches no requested header.
     mutating func bodiesChecked(
         _ blocks: [(Block, bytes: Int)], _ answered: [BlockID], _ request: DownloadRequest, outcome: DownloadOutcome?,
-        _ scheduler: inout DownloadScheduler
+        _ now: Instant, _ scheduler: inout DownloadScheduler
     ) {
-        for (block, size) in blocks {
-            queue.fill(block, bytes: size)
-            if !queue.contains(block.id), block.number > local.number { queue.retained.insert(block, bytes: size) }
+        queues.values.update { for (block, size) in blocks { $0.fill(block, bytes: size) } }
+        for (block, size) in blocks where block.number > local.number && !queues.values.hold(block.id) {
+            retained.insert(block, bytes: size)
         }
-        queue.markMissing(queue.lacking(answered), of: request.id)
-        guard let outcome else {
-            report(.invalidResponse, by: request.peer)
-            return scheduler.finish(request, .failed(.invalid))
+        guard let outcome else { return reject(request, as: .invalidResponse, now, &scheduler) }
+        reopen(request, now, &scheduler)
+        // A rival's bodies prove nothing, because it may have forged their headers. And a peer may well lack those of an earlier session.
+        guard blocks.isEmpty, answered.contains(where: queues.values.hold) else {
+            let isRival = blocks.last.map { last, _ in
+                ranking.first { queues[$0]?.contains(last.id) == true } ?? lead != lead
+            }
+            return scheduler.finish(request, isRival == true ? .surplus : outcome)
         }
-        // A peer may well lack the blocks of an earlier session, whose headers may have been forged.
-        let lacksBlocks = blocks.isEmpty && answered.contains(where: queue.contains)
-        scheduler.finish(request, lacksBlocks ? .failed(.empty) : outcome)
+        let id = request.peer.connection
+        // Its chain differs from the leading session's, so it need not wait for that one.
+        if id != lead, peers[id]?.dueAt ?? .distantFuture > now { peers[id]?.dueAt = now }
+        sessions[id]?.hasLacked = true
+        let lacksOwn = queues[id].map { answered.contains(where: $0.contains) } ?? true
+        scheduler.finish(request, lacksOwn ? .failed(.empty) : .surplus)
     }
 
-    /// Imports the complete blocks at the front of the queue, unless an import is running.
-    mutating func importReady() {
-        guard importing == nil, let current = session, case .fetching = current.phase else { return }
-        guard !importPruned(session: current.id) else { return }
-        let ready = queue.takeReady(maxCount: limits.maxImportBlocks, maxBytes: limits.maxImportBytes)
-        guard !ready.blocks.isEmpty else { return }
-        let id = nextID()
-        importing = Import(id: id, session: current.id, count: ready.blocks.count, bytes: ready.bytes)
-        importing?.lastNumber = ready.blocks.last?.number ?? 0
-        outbox.append(.importBlocks(ready.blocks, id: id))
-    }
-
-    /// Records valid new blocks from the sync peer. They prove it useful, however long the rest takes.
-    mutating func recordValidBlocks(_ count: Int) {
-        guard count > 0, let id = session?.syncPeer.connection else { return }
-        session?.validBlocks += count
-        guard let failures = peers[id]?.failures else { return }
-        peers[id]?.validBlocks += count
-        peers[id]?.failures = min(failures, 1)
-    }
-
-    /// Reports the progress after an import, unless the download is complete.
-    ///
-    /// The rest of the chain is only claimed, by headers that anyone can forge. If one or two valid blocks were enough,
-    /// a peer could make a signer believe that it is behind; a signer doesn't seal then.
-    mutating func announceProgress() {
-        guard let current = session else { return }
-        let isMore = !queue.isEmpty || !current.isExhausted
-        if isMore, !current.isAnnounced, !current.isBranch, UInt64(current.validBlocks) >= limits.graceGap {
-            session?.isAnnounced = true
-            outbox.append(.started(target: max(current.target, local.number)))
-        }
-        if let progress { outbox.append(.progress(current: progress.current, target: progress.target)) }
-    }
-
-    mutating func importFailed(
-        _ failure: ImportFailure, isCurrent: Bool, _ now: Instant, _ scheduler: inout DownloadScheduler
-    ) {
-        guard isCurrent, let syncPeer = session?.syncPeer else { return }
-        switch failure.error.cause {
-        case .sender:
-            outbox.append(.report(.invalidBlock.detailed("\(failure.error)", in: "BlockHeaders"), by: syncPeer))
-            end(now, backOff: true, &scheduler)
-        case .clock(let until):
-            peers[syncPeer.connection]?.notBefore = wall.moment(of: until)
-            peers[syncPeer.connection]?.hasFutureBlock = true
-            end(now, backOff: false, &scheduler)
-        case .local:
-            guard failure.error.isTransient else { return end(now, backOff: session?.isBranch == false, &scheduler) }
-            // A full disk or a slow block isn't the peer's fault, so the back-off doesn't grow.
-            peers[syncPeer.connection]?.notBefore = now + limits.backOff
-            end(now, backOff: false, &scheduler)
-        }
-    }
 }
 
 extension BlockDownloader: Downloader {
-    /// Requests the lowest missing bodies, within the memory limit.
     mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
         guard let claim = peers[offer.peer.connection] else { return false }
-        let room = limits.maxQueuedBytes - held.bytes - queue.inFlightCount * queue.bodyEstimate
-        // The first block's body is requested even at the memory limit, because all other blocks wait for it.
-        let least = queue.isFirstMissing && claim.earliest <= queue.firstNumber ?? 0 ? 1 : 0
-        let numbers = queue.missing(
-            limit: max(least, min(offer.size, room / max(1, queue.bodyEstimate))), from: claim.earliest,
-            upTo: offer.peer == session?.syncPeer ? nil : claim.head.number)
-        guard !numbers.isEmpty else { return false }
-        let headers = queue.headers(numbers)
+        let own = offer.peer.connection
+        var headers = queues[own]?.wanted(by: offer, from: claim.earliest, upTo: nil, room: room(of: own)) ?? []
+        if headers.isEmpty, let lead, isHelping(offer.peer, lead) {
+            headers =
+                queues[lead]?.wanted(by: offer, from: claim.earliest, upTo: claim.head.number, room: room(of: lead))
+                ?? []
+        }
+        guard !headers.isEmpty else { return false }
         let id = scheduler.ask(offer, for: .bodies(headers), size: headers.count, now: now)
-        queue.markInFlight(numbers, by: id)
+        let blocks = scheduler.pending.last?.blocks ?? []
+        queues.values.update { $0.markInFlight($0.lacking(blocks), by: id) }
         outbox.append(.send(.getBlockBodies(requestID: id, headers.map(\.hash)), to: offer.peer))
         return true
     }
 
     mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
-        guard case .headers(_, let owner) = request.content else {
-            return queue.markMissing(queue.lacking(request.blocks), of: request.id)
+        guard case .headers(_, let session) = request.content else {
+            let blocks = request.blocks
+            return queues.values.update { $0.markMissing($0.lacking(blocks), of: request.id) }
         }
-        if owner == session?.id { stopHeaders(now, &scheduler) }
+        let id = request.peer.connection
+        if sessions[id]?.id == session { stopHeaders(of: id, now, &scheduler) }
+    }
+
+    mutating func claim(_ request: DownloadRequest) {
+        let blocks = request.blocks
+        queues.values.update { $0.claim($0.lacking(blocks), by: request.id) }
     }
 
     mutating func report(_ offence: Offence, by peer: Peer) {
         let isAboutBodies = offence == .invalidResponse || offence == .malformedMessage
         let rule = "the response doesn't match the requested headers"
         outbox.append(.report(isAboutBodies ? offence.detailed(rule, in: "BlockBodies") : offence, by: peer))
-    }
-}
-
-extension DownloadRequest {
-    /// The blocks of a request of `BlockDownloader` for bodies; empty for other requests.
-    var blocks: [BlockID] {
-        guard case .bodies(let headers) = content else { return [] }
-        return headers.map { BlockID(number: $0.header.number, hash: $0.hash) }
     }
 }

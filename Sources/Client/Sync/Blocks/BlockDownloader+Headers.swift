@@ -5,125 +5,149 @@ import StarlingPrimitives
 import StarlingSansIO
 import StarlingStorage
 
-// Downloads headers from the sync peer: first the search for the common ancestor, then batches in order.
+// Downloads the headers of a session's peer: first the search for the common ancestor, then batches in order.
 extension BlockDownloader {
-    mutating func sendHeadersRequest(_ request: HeadersRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
-        guard let current = session else { return }
+    private mutating func send(
+        _ request: HeadersRequest, to id: ConnectionID, _ now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
+        guard let session = sessions[id] else { return }
         // The peer may still have pending requests of earlier sessions.
-        guard let offer = scheduler.offer(.headers, of: current.syncPeer.connection) else {
-            return stopHeaders(now, &scheduler)
+        guard let offer = scheduler.offer(.headers, of: id) else { return stopHeaders(of: id, now, &scheduler) }
+        let requestID = scheduler.ask(offer, for: .headers(request, session: session.id), now: now)
+        sessions[id]?.isAwaitingHeaders = true
+        outbox.append(.send(.getBlockHeaders(requestID: requestID, request), to: session.peer))
+    }
+
+    /// Begins the search for the common ancestor.
+    mutating func search(
+        below top: UInt64, overlap: UInt64, with id: ConnectionID, _ now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
+        var narrow = limits
+        narrow.overlap = overlap
+        if id != lead, let batch = peers[id]?.batchSize(isLeading: false, limits) {
+            narrow.headersPerRequest = min(limits.maxHeadersPerRequest, batch + Int(overlap))
         }
-        let id = scheduler.ask(offer, for: .headers(request, session: current.id), now: now)
-        session?.awaitHeaders(limits, now: now)
-        outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.syncPeer))
+        let search = AncestorSearch(genesis: known.genesis, top: top, limits: narrow)
+        sessions[id]?.phase = .searching(search)
+        send(search.probe.request, to: id, now, &scheduler)
     }
 
     /// The peers from which `fetchBranch` can download now. There are none during a session or an import, because the
     /// best chain has priority.
     var branchSources: [PeerClaim] {
-        session == nil && importing == nil && local.number < limits.lastBlock ? order.compactMap { peers[$0] } : []
+        ranking.isEmpty && importing == nil && local.number < limits.lastBlock ? order.compactMap { peers[$0] } : []
     }
 
     /// Downloads a block and its missing ancestors, if one response has all of their headers.
     mutating func fetchBranch(
-        to hash: Hash32, from connection: ConnectionID, now: Instant, _ scheduler: inout DownloadScheduler
+        to hash: Hash32, from id: ConnectionID, now: Instant, _ scheduler: inout DownloadScheduler
     ) {
-        guard let peer = peers[connection]?.peer else { return }
-        session = DownloadSession(
-            id: nextID(), syncPeer: peer, head: PeerHead(hash: hash, number: local.number), local: local, isProbe: true,
-            now: now)
-        session?.phase = .tracing(hash)
-        session?.isBranch = true
-        sendHeadersRequest(
-            HeadersRequest(from: .hash(hash), limit: UInt64(limits.headersPerRequest), isReverse: true), now, &scheduler
-        )
+        guard let peer = peers[id]?.peer, sessions[id] == nil else { return }
+        begin(with: peer, target: local.number, isProbe: true)
+        sessions[id]?.phase = .tracing(hash)
+        sessions[id]?.isBranch = true
+        let request = HeadersRequest(from: .hash(hash), limit: UInt64(limits.headersPerRequest), isReverse: true)
+        send(request, to: id, now, &scheduler)
     }
 
-    /// Requests the next batch of headers if the queue has capacity.
-    mutating func requestHeaders(_ now: Instant, _ scheduler: inout DownloadScheduler) {
-        guard let current = session, case .fetching = current.phase, !current.isExhausted, !current.isAwaitingHeaders
+    /// Requests the next batch of headers if the session's queue has capacity.
+    mutating func requestHeaders(of id: ConnectionID, _ now: Instant, _ scheduler: inout DownloadScheduler) {
+        guard let session = sessions[id], case .fetching = session.phase, !session.isExhausted,
+            !session.isAwaitingHeaders, session.frontier.number < .max,
+            let batch = peers[id]?.batchSize(isLeading: id == lead, limits)
         else { return }
-        let (blocks, bytes) = held
-        guard blocks + limits.headersPerRequest <= limits.maxQueuedBlocks, bytes < limits.maxQueuedBytes,
-            current.frontier.number < .max
-        else { return }
-        sendHeadersRequest(
-            HeadersRequest(from: .number(current.frontier.number + 1), limit: UInt64(limits.headersPerRequest)), now,
-            &scheduler)
+        let count = (queues[id]?.count ?? 0) + (importing?.count ?? 0)
+        guard id == lead ? count + batch <= limits.maxQueuedBlocks : count <= batch, room(of: id) > 0 else { return }
+        send(HeadersRequest(from: .number(session.frontier.number + 1), limit: UInt64(batch)), to: id, now, &scheduler)
     }
 
+    /// - Parameter known: the index of the last header that the store has.
     mutating func headersDecoded(
-        _ headers: [Header], _ hashes: [Hash32], known: Int?, request: HeadersRequest, _ now: Instant,
-        _ scheduler: inout DownloadScheduler
+        _ headers: [Header], _ hashes: [Hash32], known: Int?, request: HeadersRequest, from id: ConnectionID,
+        _ now: Instant, _ scheduler: inout DownloadScheduler
     ) {
-        guard let current = session, current.isAwaitingHeaders else { return }
-        session?.isAwaitingHeaders = false
-        session?.headersCheckAt = nil
-        switch current.phase {
-        case .checking: break
+        guard let session = sessions[id], session.isAwaitingHeaders else { return }
+        sessions[id]?.isAwaitingHeaders = false
+        switch session.phase {
+        case .checking: return
         case .tracing(let hash):
-            guard hashes.last ?? hash == hash,
-                isContinuation(headers.dropFirst(), hashes.dropFirst(), of: reference(headers, hashes))
-            else { return penalizeSyncPeer(.invalidResponse, now, &scheduler) }
-            session?.phase = .fetching
-            session?.isExhausted = true
-            if let known { enqueue(Array(headers.dropFirst(known + 1)), hashes.dropFirst(known + 1), &scheduler) }
+            guard hashes.last ?? hash == hash, areLinked(headers, hashes) else {
+                return penalize(id, for: .invalidResponse, now, &scheduler)
+            }
+            sessions[id]?.phase = .fetching
+            sessions[id]?.isExhausted = true
+            if let known { enqueue(headers[(known + 1)...], hashes[(known + 1)...], of: id, &scheduler) }
+            return
         case .searching(var search):
             guard search.accepts(headers, hashes: hashes) else {
-                penalizeSyncPeer(.invalidResponse, now, &scheduler)
-                return
+                return penalize(id, for: .invalidResponse, now, &scheduler)
             }
             switch search.narrow(headers, hashes: hashes, known: known) {
             case .ask(let probe):
-                session?.phase = .searching(search)
-                sendHeadersRequest(probe.request, now, &scheduler)
+                sessions[id]?.phase = .searching(search)
+                return send(probe.request, to: id, now, &scheduler)
             case .found(let ancestor, let followers):
-                session?.phase = .fetching
-                session?.frontier = ancestor
-                enqueue(followers, hashes.suffix(followers.count), &scheduler)
-                let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
-                session?.isExhausted = isLast
+                sessions[id]?.phase = .fetching
+                sessions[id]?.frontier = ancestor
+                enqueue(followers[...], hashes.suffix(followers.count), of: id, &scheduler)
             }
         case .fetching:
-            guard isContinuation(headers, hashes, of: current.frontier) else {
+            guard isContinuation(headers, hashes, of: session.frontier) else {
                 // If the first header is on another branch, the peer's chain has reorganized, which isn't penalized.
-                let hasMoved = headers.first.map { $0.number == current.frontier.number + 1 } ?? false
-                if hasMoved, isContinuation(headers.dropFirst(), hashes.dropFirst(), of: reference(headers, hashes)) {
-                    session?.isExhausted = true
-                } else {
-                    penalizeSyncPeer(.invalidResponse, now, &scheduler)
+                guard headers.first?.number == session.frontier.number + 1, areLinked(headers, hashes) else {
+                    return penalize(id, for: .invalidResponse, now, &scheduler)
                 }
+                sessions[id]?.isExhausted = true
                 return
             }
-            let isStarved = held.blocks <= limits.maxQueuedBlocks / 4
-            enqueue(headers, hashes[...], &scheduler)
-            session?.count(headers, known: known, limits, now: now)
-            let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
-            // The headers don't get ahead of the import, and the peer has had its turn.
-            if isStarved, !isLast, now - current.startedAt >= limits.headersTimeout * 2 {
-                successor = fasterPeer(than: current.syncPeer, now, &scheduler)
+            let start = ranking.count > 1 && queues[id]?.isEmpty == true ? (known ?? -1) + 1 : 0
+            if start > 0 {
+                sessions[id]?.frontier = BlockID(number: headers[start - 1].number, hash: hashes[start - 1])
             }
-            session?.isExhausted = isLast || successor != nil
+            enqueue(headers[start...], hashes[start...], of: id, &scheduler)
         }
+        let isLast = sessions[id]?.isLast(headers, of: request, head: peers[id]?.head, limits) ?? true
+        sessions[id]?.isExhausted = isLast
+        yieldIfOvertaken(id, headers, hashes, known: known)
+    }
+
+    /// Requests no more headers from a peer whose batch has already arrived, by another session or by gossip.
+    private mutating func yieldIfOvertaken(_ id: ConnectionID, _ headers: [Header], _ hashes: [Hash32], known: Int?) {
+        guard let number = headers.last?.number, let hash = hashes.last, let start = sessions[id]?.start else { return }
+        let imported = headers.prefix((known ?? -1) + 1).count { $0.number > start && $0.number <= local.number }
+        peers[id]?.validHeaders += imported
+        let last = BlockID(number: number, hash: hash)
+        let isImported = imported > 0 && known == headers.count - 1
+        guard isImported || ranking.contains(where: { $0 != id && queues[$0]?.contains(last) == true }) else { return }
+        sessions[id]?.isExhausted = true
+        sessions[id]?.hasYielded = true
     }
 
     private mutating func enqueue(
-        _ received: [Header], _ receivedHashes: ArraySlice<Hash32>, _ scheduler: inout DownloadScheduler
+        _ headers: ArraySlice<Header>, _ hashes: ArraySlice<Hash32>, of id: ConnectionID,
+        _ scheduler: inout DownloadScheduler
     ) {
-        let headers = received.prefix { $0.number <= limits.lastBlock }
-        let hashes = receivedHashes.prefix(headers.count)
-        guard let last = headers.last, let lastHash = hashes.last else { return }
-        for (header, hash) in zip(headers, hashes) { queue.append(header, hash: hash) }
-        // Requests of earlier sessions still count.
-        for request in scheduler.pending where !request.isReleased {
-            queue.markInFlight(queue.lacking(request.blocks), by: request.id)
+        guard var session = sessions[id], var queue = queues.removeValue(forKey: id) else { return }
+        let count = queue.count
+        for (header, hash) in zip(headers, hashes) where header.number <= limits.lastBlock {
+            // A peer's large headers may fill its own share of the memory, and no more.
+            guard id == lead || queue.isEmpty || queue.bytes < limits.maxRivalBytes else { break }
+            let block = BlockID(number: header.number, hash: hash)
+            queue.append(header, hash: hash)
+            let elsewhere =
+                retained.remove(hash) ?? ranking.lazy.compactMap { [queues] in queues[$0]?.body(of: block) }.first
+            if let (body, size) = elsewhere { queue.fill(Block(header: header, body: body), bytes: size) }
+            if hash == peers[id]?.head.hash { session.deliveredHead = hash }
+            session.frontier = block
+            session.target = max(session.target, header.number)
+            session.hasQueuedBlocks = true
         }
-        let syncPeer = (session?.syncPeer).flatMap { peers[$0.connection] }
-        if let announced = syncPeer?.head.hash, hashes.contains(announced) { session?.deliveredHead = announced }
-        session?.frontier = BlockID(number: last.number, hash: lastHash)
-        let target = max(session?.target ?? 0, last.number)
-        session?.target = target
-        session?.hasQueuedBlocks = true
+        // Requests of other sessions still count.
+        for request in scheduler.pending { queue.claim(queue.lacking(request.blocks), by: request.id) }
+        // The peer may have lacked the bodies of another peer's headers.
+        if count == 0, !queue.isEmpty, id != lead { scheduler.resume(.blocks, after: .empty, of: id) }
+        sessions[id] = session
+        queues[id] = queue
     }
 }
 
@@ -145,6 +169,8 @@ private func isContinuation(
     return true
 }
 
-private func reference(_ headers: [Header], _ hashes: [Hash32]) -> BlockID {
-    BlockID(number: headers.first?.number ?? 0, hash: hashes.first ?? .zero)
+/// Whether headers follow each other.
+private func areLinked(_ headers: [Header], _ hashes: [Hash32]) -> Bool {
+    let first = BlockID(number: headers.first?.number ?? 0, hash: hashes.first ?? .zero)
+    return isContinuation(headers.dropFirst(), hashes.dropFirst(), of: first)
 }

@@ -1,4 +1,5 @@
 import StarlingBlocks
+import StarlingDevP2P
 package import StarlingSansIO
 
 // Blocks whose bodies all peers have pruned. If the planner allows it, they join the chain as verified headers.
@@ -29,13 +30,16 @@ extension BlockDownloader {
         return true
     }
 
-    /// Begins to import the pruned blocks at the front of the queue, and returns whether there are any.
-    mutating func importPruned(session: UInt64) -> Bool {
-        guard pruning.isSkipping, let first = queue.firstNumber else { return false }
-        let headers = queue.takeHeaders(below: peers.values.oldestOffered(for: first), maxCount: limits.maxImportBlocks)
-        guard !headers.isEmpty else { return false }
+    /// Begins to import the pruned blocks at the front of a session's queue, and returns whether there are any.
+    mutating func importPruned(of source: ConnectionID, _ now: Instant) -> Bool {
+        guard pruning.isSkipping, let session = sessions[source]?.id, let first = queues[source]?.firstNumber,
+            let headers = queues[source]?.takeHeaders(
+                below: peers.values.oldestOffered(for: first), maxCount: limits.maxImportBlocks),
+            !headers.isEmpty
+        else { return false }
         let id: UInt64 = nextID()
-        importing = Import(id: id, session: session, count: headers.count, bytes: 0)
+        let blocks = headers.map { BlockID(number: $0.number, hash: $0.hash) }
+        importing = RunningImport(id: id, source: source, session: session, blocks: blocks, bytes: 0, startedAt: now)
         (pruning.block, pruning.ready) = (nil, (headers, id))
         return true
     }

@@ -1,4 +1,3 @@
-package import StarlingBlockImport
 package import StarlingBlocks
 package import StarlingDevP2P
 package import StarlingEthWire
@@ -8,15 +7,17 @@ package import StarlingStorage
 
 /// Downloads the best chain that peers have.
 ///
-/// It syncs from one peer at a time, the *sync peer*, chosen among those that claim a better chain. It finds
-/// the common ancestor (`AncestorSearch`), requests that peer's headers in order, requests the bodies from all peers,
-/// and hands complete blocks over for import. It repeats this until no peer has anything unknown. The same code handles
-/// an initial sync, a branch, and a single block that gossip has missed.
+/// A *session* follows the chain of one peer: it finds the common ancestor (`AncestorSearch`), requests that peer's headers in
+/// order, and hands complete blocks over for import. The same code handles an initial sync, a branch, and a single block that
+/// gossip has missed.
 ///
-///     idle -- better chains weren't delivered --> searching, with a peer that claims none
-///     idle -- a peer claims a better chain --> checking -- head unknown --> searching -- ancestor --> fetching
-///     checking -- head known --> idle      searching, fetching -- peer left, useless or dishonest --> idle
-///     fetching -- everything imported, or a body that nobody sends --> idle
+///     a peer claims a better chain --> checking -- head unknown --> searching -- ancestor --> fetching
+///     better chains weren't delivered --> searching, with a peer that claims none
+///     the session ends when: the head is known; the peer is useless or dishonest; everything is imported; nobody sends a body
+///
+/// Usually there is one session. If it imports too little, each other peer with a claim gets one too, with a few headers. The
+/// session that has last extended the chain *leads*: it has most of the memory, and all peers serve its bodies. A session ends
+/// when another one has had its headers first.
 ///
 /// Sans-IO: requests, tasks for other threads and imports are `DownloadAction`s. Their results come back through the
 /// methods below. Results of earlier sessions are dropped, except for bodies.
@@ -25,22 +26,6 @@ package import StarlingStorage
 /// they are imported, a few at a time, so a dishonest peer can make this node fetch at most one queue of useless
 /// blocks.
 package struct BlockDownloader: Sendable {
-    /// What a running task is for.
-    enum TaskContext: Sendable {
-        case head
-        case headers(HeadersRequest)
-        case bodies([BlockID], DownloadRequest, count: Int, bytes: Int)
-    }
-
-    /// A running import.
-    struct Import: Sendable {
-        let id: UInt64
-        let session: UInt64
-        let count: Int
-        let bytes: Int
-        var lastNumber: UInt64 = 0
-    }
-
     private(set) var limits: DownloadLimits
     var local: ChainHead
     var known: KnownHeads
@@ -56,16 +41,22 @@ package struct BlockDownloader: Sendable {
     var order: [ConnectionID] = []
     /// The peers that don't announce new blocks.
     var polled: [ConnectionID] = []
-    var session: DownloadSession?
-    /// The blocks of the session. They are stored apart from it, so that copying the session doesn't copy the queue.
-    var queue: BlockQueue
-    /// The running tasks of the current session, and all checks of bodies.
-    var tasks: [UInt64: TaskContext] = [:]
-    /// The running import, which may outlive its session.
-    var importing: Import?
+    /// By the connection of their peer, which may have left.
+    var sessions: [ConnectionID: DownloadSession] = [:]
+    /// The blocks of each session. They are stored apart from it, so that copying the session doesn't copy the queue.
+    var queues: [ConnectionID: BlockQueue] = [:]
+    /// The keys of `sessions`: the leading one, and then the others by their age.
+    var ranking: [ConnectionID] = []
+    var retained: RetainedBodies
+    /// Whether `started` was emitted, and `finished` wasn't.
+    var isAnnounced: Bool = false
+    /// The time of the last import, if it has left many headers queued.
+    var ampleSince: Instant?
+    /// When the next session besides the leading one may start.
+    var nextRivalAt: Instant = .init(nanoseconds: .min)
+    var tasks: [UInt64: DownloadTaskContext] = [:]
+    var importing: RunningImport?
     var pruning: Pruning = Pruning()
-    /// The peer to sync from next, because it may be faster than the last one.
-    var successor: ConnectionID?
     var lastID: UInt64 = 0
     var outbox = Outbox<DownloadAction>()
 
@@ -78,16 +69,18 @@ package struct BlockDownloader: Sendable {
         local = head
         self.random = random
         known.insert(head.hash, now: Instant(unixSeconds: 0))
-        queue = BlockQueue(limits)
+        retained = RetainedBodies(maxBytes: limits.maxQueuedBytes / 4)
     }
+
+    var lead: ConnectionID? { ranking.first }
 
     /// The progress of the download; nil if there is none, or too little to report.
     ///
     /// It is reported once `graceGap` blocks of a peer were valid and more are to come. Headers alone prove nothing,
     /// and a peer that can't seal blocks must not be able to make this node believe that it is behind.
     package var progress: DownloadProgress? {
-        guard let session, session.isAnnounced else { return nil }
-        return DownloadProgress(current: local.number, target: max(session.target, local.number))
+        guard isAnnounced, let lead, let target = sessions[lead]?.target else { return nil }
+        return DownloadProgress(current: local.number, target: max(target, local.number))
     }
 
     /// The progress towards the heads claimed by peers that have sent valid blocks; nil if they have delivered all or
@@ -103,26 +96,17 @@ package struct BlockDownloader: Sendable {
     }
 
     /// Whether blocks are being downloaded or imported.
-    package var isFetching: Bool { session?.hasQueuedBlocks ?? false }
+    package var isFetching: Bool { sessions.values.contains(where: \.hasQueuedBlocks) }
 
     /// The number and size in bytes of the blocks in memory, queued or being imported.
     package var held: (blocks: Int, bytes: Int) {
-        (queue.count + (importing?.count ?? 0), queue.bytes + queue.retained.bytes + (importing?.bytes ?? 0))
+        queues.values.reduce((importing?.count ?? 0, retained.bytes + (importing?.bytes ?? 0))) {
+            ($0.0 + $1.count, $0.1 + $1.bytes)
+        }
     }
 
     /// When to call `deadlineReached` next, besides the scheduler's deadline; nil for never.
-    package var deadline: Instant? {
-        var earliest: Instant?
-        func note(_ deadline: Instant?) {
-            if let deadline { earliest = min(earliest ?? deadline, deadline) }
-        }
-        note(nextStart)
-        if let session {
-            note(session.headersCheckAt)
-            note(session.stall?.checkAt)
-        }
-        return earliest
-    }
+    package var deadline: Instant? { nextStart }
 
     /// Removes and returns the actions since the last call, in order.
     package mutating func takeActions() -> [DownloadAction] { outbox.drain() }
@@ -135,7 +119,7 @@ package struct BlockDownloader: Sendable {
         nextProbe = nextProbe ?? now + limits.probeInterval
         scheduler.add(eth: peer)
         var entry = PeerClaim(peer: peer, head: head, notBefore: now)
-        entry.isHeadKnown = isKnown(head)
+        entry.isHeadKnown = known.contains(head.hash)
         peers[peer.connection] = entry
         let place = order.firstIndex { $0 > peer.connection } ?? order.endIndex
         order.insert(peer.connection, at: place)
@@ -148,7 +132,7 @@ package struct BlockDownloader: Sendable {
         order.removeAll { $0 == peer.connection }
         polled.removeAll { $0 == peer.connection }
         scheduler.remove(peer)
-        if session?.syncPeer == peer { stopHeaders(now, &scheduler) }
+        stopHeaders(of: peer.connection, now, &scheduler)
         proceed(now, &scheduler)
     }
 
@@ -165,7 +149,8 @@ package struct BlockDownloader: Sendable {
     ) {
         guard var entry = peers[peer.connection] else { return }
         let hadNothing = entry.isHeadKnown
-        if entry.head.hash != head.hash { entry.isHeadKnown = isKnown(head) }
+        if entry.head.hash != head.hash { entry.isHeadKnown = known.contains(head.hash) }
+        if entry.isHeadKnown { entry.dueAt = nil }
         entry.head = head
         entry.isWanted = !entry.isHeadKnown && (entry.isWanted || isWanted)
         let isFarAhead = head.number.map { $0 > local.number && $0 - local.number > limits.graceGap } ?? false
@@ -174,8 +159,8 @@ package struct BlockDownloader: Sendable {
             entry.notBefore = max(entry.notBefore, now + grace)
         }
         peers[peer.connection] = entry
-        if let number = head.number, let current = session, current.syncPeer == peer {
-            session?.target = max(current.target, number)
+        if let number = head.number, let target = sessions[peer.connection]?.target {
+            sessions[peer.connection]?.target = max(target, number)
         }
         proceed(now, &scheduler)
     }
@@ -229,9 +214,10 @@ package struct BlockDownloader: Sendable {
         else { return }
         scheduler.finish(request, .delivered(bytes: bytes, share: 1))
         // Headers are only one peer's claim, so they are of no use in a session with another.
-        guard owner == session?.id, session?.isAwaitingHeaders == true else { return }
-        guard UInt64(headers.count) <= content.limit else { return penalizeSyncPeer(.protocolBreach, now, &scheduler) }
-        run(.headers(headers, isReverse: content.isReverse), context: .headers(content))
+        let id = peer.connection
+        guard owner == sessions[id]?.id, sessions[id]?.isAwaitingHeaders == true else { return }
+        guard UInt64(headers.count) <= content.limit else { return penalize(id, for: .protocolBreach, now, &scheduler) }
+        run(.headers(headers, isReverse: content.isReverse), context: .headers(content, id, session: owner))
     }
 
     /// Handles a BlockBodies message.
@@ -251,35 +237,19 @@ package struct BlockDownloader: Sendable {
     ) {
         guard let context = tasks.removeValue(forKey: result.id) else { return }
         switch (context, result.outcome) {
-        case (.head, .found(let isKnown)): headChecked(isKnown, now, &scheduler)
-        case (.headers(let request), .headers(let headers, let hashes, let known)):
-            headersDecoded(headers, hashes, known: known, request: request, now, &scheduler)
+        case (.head(let id, let session), _) where sessions[id]?.id != session,
+            (.headers(_, let id, let session), _) where sessions[id]?.id != session:
+            break
+        case (.head(let id, _), .found(let isKnown)): headChecked(isKnown, of: id, now, &scheduler)
+        case (.headers(let request, let id, _), .headers(let headers, let hashes, let known)):
+            headersDecoded(headers, hashes, known: known, request: request, from: id, now, &scheduler)
         case (.bodies(let answered, let request, let count, let bytes), .blocks(let blocks, let areAllValid)):
-            let share = Double(count) / Double(request.size)
-            bodiesChecked(
-                blocks, answered, request, outcome: areAllValid ? .delivered(bytes: bytes, share: share) : nil,
-                &scheduler)
-        case (.headers, .malformed): penalizeSyncPeer(.malformedMessage, now, &scheduler)
-        case (.bodies(let answered, let request, _, _), .malformed):
-            queue.markMissing(queue.lacking(answered), of: request.id)
-            reject(request, as: .malformedMessage, now, &scheduler)
-        case (.head, _), (.headers, _), (.bodies, _): end(now, backOff: true, &scheduler)
-        }
-        proceed(now, &scheduler)
-    }
-
-    /// Handles the result of an `importBlocks` action.
-    package mutating func importCompleted(
-        _ id: UInt64, _ outcome: ImportOutcome, now: Instant, _ scheduler: inout DownloadScheduler
-    ) {
-        guard let done = importing, done.id == id else { return }
-        importing = nil
-        if let head = outcome.newHead { setLocal(head, now) }
-        if let failure = outcome.failure {
-            importFailed(failure, isCurrent: session?.id == done.session, now, &scheduler)
-        } else if session?.id == done.session {
-            recordValidBlocks(done.count - outcome.knownCount)
-            announceProgress()
+            let outcome: DownloadOutcome = .delivered(bytes: bytes, share: Double(count) / Double(request.size))
+            bodiesChecked(blocks, answered, request, outcome: areAllValid ? outcome : nil, now, &scheduler)
+        case (.headers(_, let id, _), .malformed): penalize(id, for: .malformedMessage, now, &scheduler)
+        case (.bodies(_, let request, _, _), .malformed): reject(request, as: .malformedMessage, now, &scheduler)
+        case (.head(let id, _), _), (.headers(_, let id, _), _): end(id, now, backOff: true, &scheduler)
+        case (.bodies(_, let request, _, _), _): reopen(request, now, &scheduler)
         }
         proceed(now, &scheduler)
     }

@@ -26,17 +26,7 @@ struct BlockQueue: Sendable {
     /// The number of blocks whose bodies are requested or being checked.
     private(set) var inFlightCount = 0
 
-    /// Checked bodies from ended sessions. The next sync peer probably has the same chain.
-    var retained: RetainedBodies
-
-    init(minBodyEstimate: Int, maxRetainedBytes: Int = 0) {
-        bodyEstimate = minBodyEstimate
-        retained = RetainedBodies(maxBytes: maxRetainedBytes)
-    }
-
-    init(_ limits: DownloadLimits) {
-        self.init(minBodyEstimate: limits.minBodyEstimate, maxRetainedBytes: limits.maxQueuedBytes / 4)
-    }
+    init(minBodyEstimate: Int) { bodyEstimate = minBodyEstimate }
 
     var count: Int { slots.count }
     var isEmpty: Bool { slots.isEmpty }
@@ -44,9 +34,6 @@ struct BlockQueue: Sendable {
 
     /// Whether the body of the first block, for which all others wait, is missing and not requested.
     var isFirstMissing: Bool { if case .missing = slots.first?.body { true } else { false } }
-
-    /// Whether the body of the first block is requested or being checked.
-    var isFirstInFlight: Bool { if case .inFlight = slots.first?.body { true } else { false } }
 
     /// Whether a block is queued and its body is still needed.
     func lacksBody(_ number: UInt64) -> Bool {
@@ -60,17 +47,19 @@ struct BlockQueue: Sendable {
         if let body = Self.emptyBody(header) { slot.body = .downloaded(Block(header: header, body: body), bytes: 0) }
         slots.append(slot)
         bytes += header.estimatedSize
-        if let (body, size) = retained.remove(hash) { fill(Block(header: header, body: body), bytes: size) }
     }
 
-    /// Removes all blocks, but retains their bodies.
-    mutating func clear(_ limits: DownloadLimits) {
-        var empty = BlockQueue(limits)
-        empty.retained = retained
-        for case .downloaded(let block, let size) in slots.reversed().map(\.body) where size > 0 {
-            empty.retained.insert(block, bytes: size)
-        }
-        self = empty
+    /// The blocks whose bodies were downloaded, with the sizes of those.
+    var bodies: [(Block, bytes: Int)] {
+        slots.compactMap { if case .downloaded(let block, let size) = $0.body, size > 0 { (block, size) } else { nil } }
+    }
+
+    /// A block's body, if it was downloaded.
+    func body(of block: BlockID) -> (body: BlockBody, bytes: Int)? {
+        guard contains(block), let index = index(block.number),
+            case .downloaded(let found, let size) = slots[index].body
+        else { return nil }
+        return (found.body, size)
     }
 
     /// The numbers of those blocks that are queued, and whose bodies are still needed.
@@ -80,15 +69,47 @@ struct BlockQueue: Sendable {
 
     func contains(_ block: BlockID) -> Bool { index(block.number).map { slots[$0].hash } == block.hash }
 
+    /// The lowest blocks whose bodies a peer can be asked for.
+    ///
+    /// - Parameter room: the bytes that the queue may still take.
+    func wanted(by offer: DownloadOffer, from lowest: UInt64, upTo last: UInt64?, room: Int) -> [(
+        header: Header, hash: Hash32
+    )] {
+        // The first block's body is requested even at the memory limit, because all other blocks wait for it.
+        let least = isFirstMissing && lowest <= firstNumber ?? 0 ? 1 : 0
+        let fitting = max(least, (room - inFlightCount * bodyEstimate) / max(1, bodyEstimate))
+        let numbers = missing(limit: offer.size, from: lowest, upTo: last, unrequested: fitting, orHeldBy: offer.takes)
+        return offer.takes.isEmpty || !numbers.allSatisfy(isMissing) ? headers(numbers) : []
+    }
+
+    private func isMissing(_ number: UInt64) -> Bool {
+        index(number).map { if case .missing = slots[$0].body { true } else { false } } ?? false
+    }
+
     /// The numbers of the first `limit` blocks whose bodies aren't requested, from `lowest` up to `last`.
-    func missing(limit: Int, from lowest: UInt64 = 0, upTo last: UInt64?) -> [UInt64] {
+    ///
+    /// - Parameters:
+    ///   - unrequested: a further limit for those blocks, because they need more memory.
+    ///   - holders: the requests whose blocks count as well.
+    func missing(
+        limit: Int, from lowest: UInt64 = 0, upTo last: UInt64?, unrequested: Int = .max,
+        orHeldBy holders: [UInt64] = []
+    ) -> [UInt64] {
         var numbers: [UInt64] = []
-        guard let first = firstNumber else { return numbers }
+        guard let first = firstNumber, unrequested > 0 || !holders.isEmpty else { return numbers }
+        var room = unrequested
         for index in slots.indices {
             // This is the number of a queued header, so it can't overflow.
             let number = first + UInt64(index)
             guard numbers.count < limit, last.map({ number <= $0 }) ?? true else { break }
-            if case .missing = slots[index].body, number >= lowest { numbers.append(number) }
+            guard number >= lowest else { continue }
+            switch slots[index].body {
+            case .missing where room > 0:
+                numbers.append(number)
+                room -= 1
+            case .inFlight(let holder) where holders.contains(holder): numbers.append(number)
+            case .missing, .inFlight, .downloaded: break
+            }
         }
         return numbers
     }
@@ -106,6 +127,11 @@ struct BlockQueue: Sendable {
             if case .missing = slots[index].body { inFlightCount += 1 }
             slots[index].body = .inFlight(request)
         }
+    }
+
+    /// Gives a request those of the blocks that no other one has.
+    mutating func claim(_ numbers: [UInt64], by request: UInt64) {
+        markInFlight(numbers.filter(isMissing), by: request)
     }
 
     /// Reverts `markInFlight` for blocks whose body hasn't arrived.
@@ -151,6 +177,18 @@ struct BlockQueue: Sendable {
         return (blocks, taken)
     }
 
+    /// Removes the blocks up to the last of these that is queued, because they are in the chain now, and returns their number.
+    mutating func removeImported(_ blocks: [BlockID]) -> Int {
+        guard let last = blocks.last(where: contains), let end = index(last.number) else { return 0 }
+        for slot in slots[...end] {
+            bytes -= slot.header.estimatedSize
+            if case .downloaded(_, let size) = slot.body { bytes -= size }
+            if case .inFlight = slot.body { inFlightCount -= 1 }
+        }
+        slots.removeFirst(end + 1)
+        return end + 1
+    }
+
     /// Removes the blocks at the front below a number, except for requested ones, and returns their headers.
     mutating func takeHeaders(below end: UInt64, maxCount: Int) -> [Header] {
         var headers: [Header] = []
@@ -176,5 +214,14 @@ struct BlockQueue: Sendable {
             header.withdrawalsRoot == nil || header.withdrawalsRoot == .emptyTrieRoot
         else { return nil }
         return BlockBody(withdrawals: header.withdrawalsRoot == nil ? nil : [])
+    }
+}
+
+extension MutableCollection<BlockQueue> {
+    /// Whether any of the queues has a block.
+    func hold(_ block: BlockID) -> Bool { contains { $0.contains(block) } }
+
+    mutating func update(_ change: (inout BlockQueue) -> Void) {
+        for index in indices { change(&self[index]) }
     }
 }

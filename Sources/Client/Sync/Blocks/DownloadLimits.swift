@@ -4,6 +4,10 @@ package struct DownloadLimits: Sendable, Hashable {
     package var lastBlock = UInt64.max
     /// The number of headers per request: 192 as in go-ethereum, which every implementation serves.
     package var headersPerRequest = 192
+    /// The number to which a peer's valid headers raise that. A shorter response is continued.
+    package var maxHeadersPerRequest: Int = 512
+    /// The number of new headers in the first request of a session that doesn't lead.
+    package var rivalHeaders: Int = 8
     /// The maximum number of bodies per request.
     package var bodiesPerRequest = 128
     /// The number of bodies in a peer's first request. Good responses increase it.
@@ -17,9 +21,11 @@ package struct DownloadLimits: Sendable, Hashable {
     /// The maximum size of headers and bodies in memory, in bytes, including those being imported. Each pending request
     /// may exceed it by one response.
     package var maxQueuedBytes = 64 << 20
+    /// The same for each session that doesn't lead.
+    package var maxRivalBytes: Int { maxQueuedBytes / 32 }
     /// The minimum of the estimated size of a body, in bytes.
     package var minBodyEstimate = 1_024
-    /// The maximum number of pending requests for bodies, without those that other peers have taken over.
+    /// `DownloadPolicy.maxCount` for bodies.
     package var maxBodyRequests = 16
     /// The maximum number of blocks per import.
     package var maxImportBlocks = 64
@@ -27,19 +33,12 @@ package struct DownloadLimits: Sendable, Hashable {
     package var maxImportBytes = 8 << 20
     /// The timeout of a request for headers.
     package var headersTimeout: Duration = .seconds(5)
-    /// How long a request for headers may take before the downloader switches to another peer, if there is one: enough
-    /// for 115 KB at 1 Mbit/s. It doubles with each consecutive failure of the peer, so that slow links get their turn,
-    /// but only after peers with fewer failures.
-    package var headersPatience: Duration = .milliseconds(1_500)
-    /// The least time for which a request for bodies is awaited before another peer is asked for it too: enough for 2 MiB, the limit of
-    /// a response, at 8 Mbit/s.
+    /// How long a peer that claims a better chain leaves the download to other peers' sessions if they import nothing.
+    package var rivalDelay: Duration = .milliseconds(1_500)
+    /// `DownloadPolicy.patience` for bodies.
     package var bodiesPatience: Duration = .seconds(2)
     /// The timeout of a request for bodies.
     package var bodiesTimeout: Duration = .seconds(8)
-    /// How long the queue may wait for a body that the sync peer doesn't deliver either, before the downloader
-    /// switches to another peer, if there is one: enough to try the sync peer and one other. It doubles like
-    /// `headersPatience`.
-    package var stallPatience: Duration = .seconds(4)
     /// How long gossip may take to deliver an announced block before it is requested.
     package var announceGrace: Duration = .seconds(2)
     /// The same for a block that only the downloader would request. go-ethereum's fetcher of announced blocks waits as
@@ -64,19 +63,11 @@ package struct DownloadLimits: Sendable, Hashable {
     /// The number of local headers that a probe covers. It is small, because most probes find nothing.
     package var probeOverlap: UInt64 = 2
 
-    /// Returns `first`, doubled for each consecutive failure, up to `limit`.
-    func patience(_ first: Duration, upTo limit: Duration, failures: Int) -> Duration {
-        var patience = first
-        for _ in 0..<min(failures, 16) where patience < limit { patience = patience + patience }
-        return min(patience, limit)
-    }
-
     /// Returns the limits with the timeouts multiplied by `NodeConfiguration.timeoutScale`.
     package func scaled(by factor: Int) -> DownloadLimits {
         var limits: DownloadLimits = self
         let waits: [WritableKeyPath<Self, Duration>] = [
-            \.headersTimeout, \.headersPatience, \.bodiesTimeout, \.bodiesPatience, \.stallPatience, \.announceGrace,
-            \.probeInterval,
+            \.headersTimeout, \.rivalDelay, \.bodiesTimeout, \.bodiesPatience, \.announceGrace, \.probeInterval,
         ]
         for wait in waits { limits[keyPath: wait] *= factor }
         return limits

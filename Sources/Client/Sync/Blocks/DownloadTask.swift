@@ -1,4 +1,5 @@
 import StarlingBlocks
+import StarlingDevP2P
 import StarlingEthWire
 import StarlingKeyValue
 import StarlingPrimitives
@@ -73,4 +74,11 @@ package struct DownloadTaskResult: Sendable {
 
     let id: UInt64
     let outcome: Outcome
+}
+
+/// What a running task is for.
+enum DownloadTaskContext: Sendable {
+    case head(ConnectionID, session: UInt64)
+    case headers(HeadersRequest, ConnectionID, session: UInt64)
+    case bodies([BlockID], DownloadRequest, count: Int, bytes: Int)
 }

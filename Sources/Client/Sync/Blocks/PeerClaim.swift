@@ -13,14 +13,18 @@ struct PeerClaim: Sendable {
     var isHeadKnown = false
     /// Whether to fetch the head whatever its number: the peer has sent a block whose parent is unknown.
     var isWanted = false
-    /// The earliest time at which it may become the sync peer.
+    /// The earliest time at which it may get a session.
     var notBefore: Instant
+    /// When it gets one although other peers have sessions. Only imports postpone that. Nil until it has to wait.
+    var dueAt: Instant?
     /// Whether `notBefore` depends on this node's clock: a block of the peer was in the future.
     var hasFutureBlock = false
-    /// The number of consecutive failures as the sync peer.
+    /// The number of consecutive failures in its sessions.
     var failures = 0
     /// The number of valid blocks imported from it or from its headers.
     var validBlocks = 0
+    /// The same, including the headers that arrived after another peer's had been imported.
+    var validHeaders: Int = 0
     /// The number of consecutive sessions in which it delivered nothing for an unknown head that it had announced.
     var emptySessions = 0
 
@@ -44,7 +48,29 @@ struct PeerClaim: Sendable {
     /// Whether its claim is at most two range updates, of 32 blocks each (EIP-7642), behind the local head.
     func isNear(_ local: ChainHead) -> Bool { head.number.map { local.number - min($0, local.number) <= 64 } ?? true }
 
-    /// Records a failure as the sync peer, and backs off exponentially.
+    func isAhead(of local: ChainHead) -> Bool { claimedLead(over: local, slack: 0) ?? .zero > .zero }
+
+    mutating func markHeadKnown() {
+        isHeadKnown = true
+        isWanted = false
+        emptySessions = 0
+        dueAt = nil
+    }
+
+    /// Records valid new blocks among its headers. They prove it useful, however long the rest takes.
+    mutating func recordValidBlocks(_ count: Int) {
+        validBlocks += count
+        validHeaders += count
+        if count > 0 { failures = min(failures, 1) }
+    }
+
+    /// The number of new headers to request. It grows with those that were valid.
+    func batchSize(isLeading: Bool, _ limits: DownloadLimits) -> Int {
+        let most = min(limits.maxHeadersPerRequest, limits.maxQueuedBlocks / 4)
+        return max(isLeading ? limits.headersPerRequest : limits.rivalHeaders, min(most, 4 * validHeaders))
+    }
+
+    /// Records a failure in its session, and backs off exponentially.
     mutating func fail(_ limits: DownloadLimits, now: Instant) {
         var backOff = limits.backOff
         for _ in 0..<min(failures, 16) where backOff < limits.maxBackOff { backOff = backOff + backOff }
@@ -60,7 +86,7 @@ extension BlockDownloader {
 
     /// Whether a peer claims a better chain than the local one.
     package func claimsBetterChain(_ peer: Peer) -> Bool {
-        peers[peer.connection]?.claimedLead(over: local, slack: 0) ?? .zero > .zero
+        peers[peer.connection]?.isAhead(of: local) ?? false
     }
 
     /// Marks a peer that doesn't announce new blocks. It is polled whenever the local head stays the same for
@@ -79,16 +105,17 @@ extension Collection<PeerClaim> {
         indices.filter { !self[$0].isHeadKnown }.map { self[$0] }
     }
 
-    /// Returns the peers that may become the sync peer now.
-    func candidates(over local: ChainHead, _ limits: DownloadLimits, now: Instant) -> [Peer] {
-        let ready = claimants.compactMap { entry -> (peer: Peer, isAhead: Bool)? in
-            guard entry.notBefore <= now, let claimedLead = entry.claimedLead(over: local, slack: limits.behindSlack)
-            else {
-                return nil
-            }
-            return (entry.peer, claimedLead > .zero || entry.isWanted)
-        }.sorted { $0.peer.connection < $1.peer.connection }
-        let ahead = ready.filter(\.isAhead)
-        return (ahead.isEmpty ? ready : ahead).map(\.peer)
+    /// Returns the fastest or a random peer, preferring those that claim a better chain or have sent an unknown block. The best claim
+    /// doesn't win, because claims are free (Gethlighting, Heo et al., NDSS 2023).
+    func firstSource(
+        over local: ChainHead, _ scheduler: DownloadScheduler, using random: inout NodeRandom, now: Instant
+    ) -> PeerClaim? {
+        func rate(_ claim: PeerClaim) -> Double {
+            claim.failures > 0 ? 0 : scheduler.peers[claim.peer.connection]?[.headers].rate(now: now) ?? 0
+        }
+        let ahead = filter { $0.isWanted || $0.isAhead(of: local) }
+        let candidates = ahead.isEmpty ? Array(self) : ahead
+        return candidates.filter { rate($0) > 0 }.max { rate($0) < rate($1) }
+            ?? candidates.randomElement(using: &random)
     }
 }

@@ -2,7 +2,7 @@ import DequeModule
 import StarlingBlocks
 import StarlingPrimitives
 
-/// Downloaded bodies whose headers aren't queued, so that switching peers doesn't repeat a slow transfer.
+/// Downloaded bodies whose headers aren't queued, so that the next session doesn't repeat a slow transfer.
 struct RetainedBodies: Sendable {
     let maxBytes: Int
     private(set) var bytes: Int = 0

@@ -53,9 +53,12 @@ package struct Downloads: Sendable {
         return earliest
     }
 
-    /// Records which peers are sending a large message (`HostContext.transfers`).
-    package mutating func transfersProgressed(_ transfers: [ConnectionID: Instant]) {
-        scheduler.transfersProgressed(transfers)
+    /// Takes over the node's measurements of its link.
+    ///
+    /// - Parameter reserved: the part of the link's budget that transactions take.
+    package mutating func update(_ link: Downlink, reserved: Int) {
+        scheduler.link = link
+        scheduler.reservedBytes = reserved
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.

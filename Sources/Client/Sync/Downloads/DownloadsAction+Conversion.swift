@@ -64,6 +64,7 @@ extension DownloadsAction {
         case .send(let message, let peer): self = .ask(message, of: peer)
         case .check(let check): self = .run(DownloadJob(name: "check an offer") { .inquiry(check.run(on: $0)) })
         case .report(let offence, let peer): self = .report(offence.detailed(in: "AccountRange", of: "snap"), by: peer)
+        case .failed(let why): self = .failed(why)
         }
     }
 }

@@ -42,7 +42,7 @@ package struct RecordDownloader: Sendable {
     }
 
     /// With fewer open blocks than this, more are looked up.
-    private static let lowWatermark = 1_024
+    private static let lowWatermark = 2_048
     /// How far a peer's announced head may lag. Updates are due every 32 blocks, but reth checks that only once per epoch.
     private static let rangeLag: UInt64 = 2 * EthLimits.rangeUpdateBlocks
     private static let diskPause = Duration.seconds(30)
@@ -55,8 +55,8 @@ package struct RecordDownloader: Sendable {
     private var missing = Deque<Missing>()
     /// The blocks from `fetch`, which have priority.
     private var urgent = Deque<Missing>()
-    /// The senders of the responses that are being checked.
-    private var checking: [ConnectionID] = []
+    /// The number of responses that are being checked.
+    private var checking: Int = 0
     /// The next block to look up; nil for the first one without a record, which the store knows.
     private var next: UInt64?
     private var isLookingUp = false
@@ -135,9 +135,9 @@ package struct RecordDownloader: Sendable {
             return reject(request, as: records.count > 0 ? .protocolBreach : nil, now, &scheduler)
         }
         scheduler.resize(after: request, count: records.count)
-        checking.append(peer.connection)
+        checking += 1
         // During the check, no peer may take them over from a copy of this request.
-        if request.isReleased { update { if answered.contains($0.block) { $0.request = request.id } } }
+        update { if answered.contains($0.block) { $0.request = request.id } }
         outbox.append(.run(RecordTask(kind: kind, work: .check(records, content, request))))
     }
 
@@ -154,10 +154,10 @@ package struct RecordDownloader: Sendable {
             missing += blocks.filter { !wanted.excludes($0) }.map { Missing(block: $0) }
             self.next = order == .oldestFirst ? max(next, wanted.first) : next
         case .checked(let checked, let content, let request):
-            endCheck(of: request)
+            checking -= 1
             self.checked(checked, content, request, now, &scheduler)
         case .failed(let error, let request):
-            if let request { endCheck(of: request) } else { isLookingUp = false }
+            if request != nil { checking -= 1 } else { isLookingUp = false }
             // After a pause, everything is looked up again, as after a restart.
             resumesAt = now + Self.diskPause
             isLookUpStale = isLookingUp
@@ -169,10 +169,6 @@ package struct RecordDownloader: Sendable {
         proceed(now, &scheduler)
     }
 
-    private mutating func endCheck(of request: DownloadRequest) {
-        if let index = checking.firstIndex(of: request.peer.connection) { checking.remove(at: index) }
-    }
-
     private mutating func checked(
         _ checked: RecordTask.Checked, _ content: Request, _ request: DownloadRequest, _ now: Instant,
         _ scheduler: inout DownloadScheduler
@@ -180,7 +176,7 @@ package struct RecordDownloader: Sendable {
         let stored = Set(content.blocks).subtracting(checked.rest)
         missing.removeAll { stored.contains($0.block) }
         urgent.removeAll { stored.contains($0.block) || $0.request == request.id && $0.block != checked.partial?.block }
-        release(request, now, &scheduler)
+        reopen(request, now, &scheduler)
         guard checked.isValid, !stored.isEmpty || checked.partial != nil else {
             return reject(request, as: checked.isValid ? nil : .invalidResponse, now, &scheduler)
         }
@@ -188,7 +184,7 @@ package struct RecordDownloader: Sendable {
         scheduler.finish(request, .delivered(bytes: checked.byteCount, share: share))
         outbox.append(.credit(.usefulResponse, to: request.peer, bytes: checked.byteCount, latency: request.latency))
         // Only the same peer can continue partial receipts.
-        guard let partial = checked.partial, scheduler.hasRoom(for: lane, besides: checking.count),
+        guard let partial = checked.partial, hasRoom(scheduler),
             let offer = scheduler.offer(lane, of: request.peer.connection),
             (urgent + missing).contains(where: { $0.block == partial.block })
         else { return }
@@ -208,7 +204,7 @@ package struct RecordDownloader: Sendable {
             isLookingUp = true
             outbox.append(.run(RecordTask(kind: kind, work: work)))
         }
-        if missing.isEmpty, urgent.isEmpty { scheduler.setIdle(lane) } else { assign(lane, now, &scheduler) }
+        if missing.isEmpty, urgent.isEmpty { scheduler.setIdle(lane, now: now) } else { assign(lane, now, &scheduler) }
     }
 
     private var nextLookUp: RecordTask.Work? {
@@ -217,6 +213,11 @@ package struct RecordDownloader: Sendable {
         }
         let top: UInt64 = min(next ?? .max, wanted.last)
         return top >= wanted.first ? .lookDown(wanted.first...top) : nil
+    }
+
+    /// Whether memory allows another request. A response has about 2 MB, so those that are being checked count too.
+    private func hasRoom(_ scheduler: DownloadScheduler, isTakeover: Bool = false) -> Bool {
+        checking + (isTakeover ? 0 : scheduler.pendingCount(of: lane)) < scheduler.lanes[lane.rawValue].policy.maxCount
     }
 
     private mutating func update(_ change: (inout Missing) -> Void) {
@@ -244,15 +245,13 @@ package struct RecordDownloader: Sendable {
 
 extension RecordDownloader: Downloader {
     mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
-        // A response has about 2 MB, so those that are being checked count too.
-        guard !checking.contains(offer.peer.connection), scheduler.hasRoom(for: lane, besides: checking.count) else {
-            return false
-        }
+        guard hasRoom(scheduler, isTakeover: !offer.takes.isEmpty) else { return false }
         func choose(_ list: Deque<Missing>, upTo last: UInt64) -> [Int] {
-            let open = list.indices.lazy.filter { list[$0].request == nil }
-            return Array(
-                open.filter { offer.earliest <= list[$0].block.number && list[$0].block.number <= last }
-                    .prefix(offer.size))
+            let open = list.indices.lazy.filter { list[$0].request == nil || offer.isFor(list[$0].request) }
+            let chosen = Array(
+                open.filter { offer.earliest <= list[$0].block.number && list[$0].block.number <= last }.prefix(
+                    offer.size))
+            return chosen.contains { offer.isFor(list[$0].request) } ? chosen : []
         }
         // A peer may have urgent blocks above the range that it has announced.
         var indices = choose(urgent, upTo: .max)
@@ -271,6 +270,12 @@ extension RecordDownloader: Downloader {
 
     mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         update { if $0.request == request.id { $0.request = nil } }
+    }
+
+    mutating func claim(_ request: DownloadRequest) {
+        guard case .records(let content) = request.content else { return }
+        let blocks = Set(content.blocks)
+        update { if $0.request == nil, blocks.contains($0.block) { $0.request = request.id } }
     }
 
     mutating func report(_ offence: Offence, by peer: Peer) {

@@ -91,7 +91,7 @@ struct SampleChain: Sendable {
             return SampleFinding(.snap, .unanswered, "\(error)")
         }
         return switch check.verdict {
-        case .valid: SampleFinding(.snap, .passed, "\(check.counts.accounts) accounts of block \(block.number)")
+        case .valid, .short: SampleFinding(.snap, .passed, "\(check.counts.accounts) accounts of block \(block.number)")
         case .absent: SampleFinding(.snap, .absent, "the peer doesn't serve the state of block \(block.number)")
         case .invalid: SampleFinding(.snap, .invalid, "the range contradicts the state root of block \(block.number)")
         }

@@ -48,7 +48,7 @@ struct DownloadPolicy: Sendable {
     /// The size of a peer's first request, and how it may change.
     var size: RequestSize = .init(1...1, first: 1)
     var timeout: Duration
-    /// How long a request may go without a sign of its response before another peer takes it over.
+    /// How long a peer waits for other peers' work before it takes that over, unless it needs longer for a request itself.
     var patience: Duration = .seconds(2)
     /// The pause after a first failure, counted from the request. It doubles with each further one.
     var backOff: Duration = .milliseconds(250)
@@ -56,7 +56,7 @@ struct DownloadPolicy: Sendable {
     var maxPerPeer: Int = 1
     /// How many more a peer gets if even the largest requests don't keep its link busy.
     var extraPerFastPeer: Int = 0
-    /// The maximum number of pending requests, without those that were taken over.
+    /// The number of pending requests above which a peer gets work only by taking it over.
     var maxCount: Int = 16
 
     init(_ kind: DownloadKind, _ limits: DownloadLimits) {
@@ -71,6 +71,7 @@ struct DownloadPolicy: Sendable {
             patience = limits.bodiesPatience
             backOff = limits.backOff
             maxBackOff = limits.maxBackOff
+            extraPerFastPeer = 3
             maxCount = limits.maxBodyRequests
         case .trustedHeaders:
             size = RequestSize(16...512, first: 192)
@@ -83,6 +84,7 @@ struct DownloadPolicy: Sendable {
         case .bodies, .receipts, .accessLists, .oldBodies, .oldReceipts, .oldAccessLists:
             size = RequestSize(1...512, first: 16)
             timeout = .seconds(10)
+            extraPerFastPeer = 3
         case .state:
             // In KiB. A response takes twenty times its size in memory while it is checked, so it is only as large as the
             // link's latency requires: two responses of 64 KiB within 50 ms are 2.5 MB/s.

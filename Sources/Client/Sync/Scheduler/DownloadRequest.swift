@@ -20,25 +20,48 @@ struct DownloadRequest: Sendable {
     let kind: DownloadKind
     let peer: Peer
     let content: Content
+    /// `Content.blocks` and `Content.span`, which are compared often.
+    let blocks: [BlockID]
+    let span: ClosedRange<UInt64>
     /// The size asked for, in the unit of its kind.
     let size: Int
-    let sentAt: Instant
-    /// Since when its work has waited for this peer.
-    let waitingSince: Instant
+    /// Whether more work was left than the peer could take.
+    let isFull: Bool
+    let response: Downlink.Expectation
+    /// Whether another peer was asked for some of its work before.
+    var isCopy: Bool = false
+    /// When its work was first requested, from any peer.
+    var waitingSince: Instant
     let timeout: Duration
     var timeoutAt: Instant
-    /// Whether its work is open to other peers. Its response is still used, unless theirs comes first.
-    var isReleased: Bool = false
+    /// Whether its downloader was told of its timeout, before the response came.
+    var hasTimedOut: Bool = false
     /// How long the response took; zero before it.
     var latency: Duration = .zero
 
-    /// Whether another request asks for some of the same data.
-    func overlaps(_ other: DownloadRequest) -> Bool { kind == other.kind && span.overlaps(other.span) }
+    var sentAt: Instant { response.sentAt }
 
-    /// The numbers of its blocks, or else the number of its job or round.
-    private var span: ClosedRange<UInt64> {
+    /// Whether another request asks for some of the same data.
+    func overlaps(_ other: DownloadRequest) -> Bool {
+        guard kind == other.kind, span.overlaps(other.span) else { return false }
+        // Different chains have blocks with the same numbers.
+        let number = max(span.lowerBound, other.span.lowerBound)
+        let own = blocks.first { $0.number == number }
+        return other.blocks.first { $0.number == number }.map { $0 == own ?? $0 } ?? true
+    }
+}
+
+extension DownloadRequest.Content {
+    /// The blocks of a request of `BlockDownloader` for bodies; empty for other requests.
+    var blocks: [BlockID] {
+        guard case .bodies(let headers) = self else { return [] }
+        return headers.map { BlockID(number: $0.header.number, hash: $0.hash) }
+    }
+
+    /// The numbers of the blocks of a request of this size, or else the number of its job or round.
+    func span(size: Int) -> ClosedRange<UInt64> {
         let ends: (UInt64?, UInt64?) =
-            switch content {
+            switch self {
             case .bodies(let blocks): (blocks.first?.header.number, blocks.last?.header.number)
             case .records(let request): (request.blocks.first?.number, request.blocks.last?.number)
             case .trustedHeaders(let request): (request.top, request.top - min(request.top, UInt64(size - 1)))
@@ -55,10 +78,16 @@ struct DownloadOffer: Sendable {
     let peer: Peer
     let usesSnap: Bool
     /// The largest request that suits the peer.
-    let size: Int
+    var size: Int
     /// The first and the last block that it claims to have; `latest` is nil if it claims none.
     let earliest: UInt64
     let latest: UInt64?
+    let seniority: Seniority
+    /// The requests whose work it takes over; empty for an offer to do open work.
+    var takes: [UInt64] = []
+
+    /// Whether it is for work that this request has, or, with nil, that none has. Other open work may fill up a takeover.
+    func isFor(_ holder: UInt64?) -> Bool { holder.map(takes.contains) ?? takes.isEmpty }
 }
 
 /// The result of checking a response.

@@ -1,133 +1,145 @@
 import StarlingDevP2P
 import StarlingSansIO
 
-// Chooses the peer for the next request, and the requests that other peers take over.
+// Chooses the peer for the next request, and the work that it takes over from other peers (docs/specs/sync.md).
 extension DownloadScheduler {
-    /// How long a response that is arriving keeps its work, if `copies` others are arriving too.
-    ///
-    /// Either the peer trickles or this node's link is full, and only a second copy can tell. Further copies would divide
-    /// a full link again, so they wait far longer.
-    static func transferAllowance(copies: Int) -> Duration { copies == 0 ? .seconds(16) : .seconds(256) }
+    /// The least time that a peer gives another one's copy.
+    private static let copyTime: Duration = .milliseconds(250)
+    /// How long a request keeps its work on a contended link. Each copy that is arriving divides the link, and makes it four times as
+    /// long.
+    private static let transferTime: Duration = .seconds(8)
+    /// How long a request without a sign of its response counts against the link's budget.
+    private static let budgetTime: Duration = .seconds(1)
 
     /// Returns a peer's offer, even during its pause; nil if it can't take another request of this kind.
     func offer(_ kind: DownloadKind, of connection: ConnectionID) -> DownloadOffer? {
         guard let record = peers[connection], record[kind].hasRoom(lanes[kind.rawValue].policy),
             let (peer, usesSnap) = record.session(for: kind)
         else { return nil }
-        // Copies of late work may be wasted, so they are small until the peer has shown that it can do better.
-        let deliveredAt = record[kind].deliveredAt
-        let isUnproven = pending.contains { $0.kind == kind && $0.isReleased && $0.sentAt >= deliveredAt }
         return DownloadOffer(
-            kind: kind, peer: peer, usesSnap: usesSnap,
-            size: isUnproven ? record[kind].size.least : record[kind].size.count, earliest: record.earliest,
-            latest: record.latest)
+            kind: kind, peer: peer, usesSnap: usesSnap, size: record[kind].size.count, earliest: record.earliest,
+            latest: record.latest, seniority: record.seniority)
     }
 
     /// The peers that can take a request now: first the one that is likely to deliver it soonest.
     ///
-    /// - Parameters:
-    ///   - preferred: a peer that comes before all others, unless it has failed or is slow.
-    ///   - isTrial: whether the peer that has waited longest comes first instead.
-    func offers(_ kind: DownloadKind, preferring preferred: ConnectionID?, isTrial: Bool, now: Instant)
-        -> [DownloadOffer]
-    {
+    /// - Parameter preferred: a peer that comes before all others, unless it has failed or is slow.
+    func offers(_ kind: DownloadKind, preferring preferred: ConnectionID?, now: Instant) -> [DownloadOffer] {
         let patience = lanes[kind.rawValue].policy.patience
-        let ranked = peers.compactMap { connection, record -> (DownloadOffer, (Int, Double, Int, ConnectionID))? in
+        let ranked = peers.compactMap { connection, record -> (DownloadOffer, (Int, Double, Int, Seniority))? in
             let performance = record[kind]
             guard !performance.isPaused(now: now), let offer = offer(kind, of: connection) else { return nil }
             let isPreferred =
                 connection == preferred && performance.failures == 0 && performance.requestTime <= patience
-            let tier = isTrial ? 0 : isPreferred ? -1 : performance.failures
             let rate = performance.rate(now: now) / Double(performance.pendingCount + 1)
-            return (
-                offer,
-                (tier, isTrial ? Double(performance.askedAt.nanoseconds) : -rate, performance.pendingCount, connection)
-            )
+            return (offer, (isPreferred ? -1 : performance.failures, -rate, performance.pendingCount, record.seniority))
         }
         return ranked.sorted { $0.1 < $1.1 }.map(\.0)
     }
 
-    /// Whether the next request should try another peer. Otherwise one that is never asked could never prove to be faster.
-    /// Trials are rare enough that peers which hang can't double the time of a download.
-    func isTrialDue(_ kind: DownloadKind, now: Instant) -> Bool {
-        let lane = lanes[kind.rawValue]
-        return lane.nextTrial <= now && (lane.answeredAt + lane.policy.patience >= now || activeCount(of: kind) > 0)
+    // MARK: Room
+
+    func pendingCount(of kind: DownloadKind) -> Int { pending.count { $0.kind == kind } }
+
+    /// Whether a peer has delivered faster than all others.
+    func isFastest(_ offer: DownloadOffer, now: Instant) -> Bool {
+        let own = peers[offer.peer.connection]?[offer.kind].rate(now: now) ?? 0
+        return own > 0 && peers.allSatisfy { $0 == offer.peer.connection || $1[offer.kind].rate(now: now) < own }
     }
 
-    /// The number of pending requests that weren't taken over.
-    func activeCount(of kind: DownloadKind) -> Int { pending.count { $0.kind == kind && !$0.isReleased } }
-
-    /// Whether the limit of pending requests allows another one, besides `others` that the downloader counts.
-    func hasRoom(for kind: DownloadKind, besides others: Int = 0) -> Bool {
-        activeCount(of: kind) + others < lanes[kind.rawValue].policy.maxCount
-    }
-
-    /// Whether a response is arriving that another peer is asked for too. The link may be full, so nothing more is requested.
-    func isCopyingTransfer(of kind: DownloadKind, now: Instant) -> Bool {
-        pending.contains { request in
-            request.kind == kind && request.isReleased && peers[request.peer.connection]?.isArriving(now: now) == true
-                && pending.contains { !$0.isReleased && $0.overlaps(request) }
+    /// Whether the link's budget allows another request. Each kind may always have one.
+    ///
+    /// The size of a response is only an estimate, so the budget applies only while the link is contended. Transactions come
+    /// before these downloads, and the backfill comes last.
+    func hasLinkRoom(for kind: DownloadKind, now: Instant) -> Bool {
+        guard link.isContended(now: now), pendingCount(of: kind) > 0 else { return true }
+        let competing = pending.filter { request in
+            (kind.isBackfill || !request.kind.isBackfill)
+                && (now - request.sentAt < Self.budgetTime || link.isArriving(from: request.peer.connection, now: now))
         }
+        return reservedBytes + link.load(of: competing.map(\.response)) < link.budget
     }
 
-    /// Until when a request's work stays with its peer because the response is arriving; nil if none is.
-    func transferEnd(of connection: ConnectionID, since: Instant, copies: Int, now: Instant) -> Instant? {
-        guard let record = peers[connection], record.isArriving(now: now), let peer = record.eth ?? record.snap else {
-            return nil
-        }
-        return min(record.arrivingUntil, since + peer.scaled(Self.transferAllowance(copies: copies)))
-    }
+    // MARK: Taking work over
 
-    /// Until when a request's work stays with its peer because a response to it, or to a copy, is arriving; nil if none is.
-    func transferEnd(of request: DownloadRequest, now: Instant) -> Instant? {
-        let senders = pending.filter(request.overlaps)
-            .map(\.peer.connection).filter { peers[$0]?.isArriving(now: now) == true }
-        return senders.compactMap {
-            transferEnd(of: $0, since: request.waitingSince, copies: senders.count - 1, now: now)
-        }
-        .max()
-    }
-
-    /// When a free peer may take a request over: after the patience, and once it would have responded twice itself.
-    private func lateTime(of request: DownloadRequest, for offer: DownloadOffer, _ now: Instant) -> Instant? {
-        guard request.kind == offer.kind, !request.isReleased, request.peer.connection != offer.peer.connection,
-            let own = peers[offer.peer.connection]?[offer.kind],
-            let holder = peers[request.peer.connection]?[offer.kind]
+    /// Returns a peer's offer for the work of other peers; nil if it may take over none.
+    ///
+    /// - Parameter isIdle: whether nothing else is left for the peer to do.
+    func takeover(by offer: DownloadOffer, isIdle: Bool, now: Instant) -> DownloadOffer? {
+        let takes = takeoverTimes(for: offer, isIdle: isIdle, now).filter { $0.time <= now }.map(\.id)
+        guard !takes.isEmpty, var offer = self.offer(offer.kind, of: offer.peer.connection),
+            let own = peers[offer.peer.connection]?[offer.kind]
         else { return nil }
-        let patience = request.peer.scaled(lanes[offer.kind.rawValue].policy.patience)
-        // A peer that sends little at a time must not displace one that sends more.
-        let late =
-            request.waitingSince
-            + max(patience, (own.requestTime < holder.requestTime ? own.latency : own.requestTime) * 2)
-        // A full link would have slowed both peers.
-        if holder.slowest.latency > own.slowest.latency * 2 + patience, pending.count(where: request.overlaps) == 1 {
-            return late
+        offer.takes = takes
+        // A copy may be wasted, so it is small until the peer has shown that it can do better.
+        if !own.isProven { offer.size = own.size.least }
+        return offer
+    }
+
+    /// When a peer may take over the work of each of the other peers' requests, unless it has been asked for that too.
+    private func takeoverTimes(for offer: DownloadOffer, isIdle: Bool, _ now: Instant) -> [(id: UInt64, time: Instant)]
+    {
+        let others = pending.indices.filter { pending[$0].kind == offer.kind && pending[$0].peer != offer.peer }
+        guard !others.isEmpty, let own = peers[offer.peer.connection]?[offer.kind] else { return [] }
+        let owed = own.pendingCount == 0 ? [] : pending.filter { $0.peer == offer.peer }
+        let impatient = isIdle ? own.patienceEnd(now: now) : .distantFuture
+        return others.compactMap { index in
+            let due = min(pending[index].waitingSince + own.patience, impatient)
+            guard due <= now else { return (pending[index].id, due) }
+            let request = pending[index]
+            guard !owed.contains(where: request.overlaps) else { return nil }
+            return (request.id, protection(of: request, against: offer, own, impatient: impatient, now))
         }
-        return max(late, transferEnd(of: request, now: now) ?? late)
     }
 
-    /// Releases and returns the oldest request that is late by the measure of a free peer.
-    mutating func takeOver(by offer: DownloadOffer, now: Instant) -> DownloadRequest? {
-        guard let index = pending.firstIndex(where: { lateTime(of: $0, for: offer, now) ?? .distantFuture <= now })
-        else { return nil }
-        let request = pending[index]
-        pending[index].isReleased = true
-        return request
+    /// Until when a request keeps its work although it is due for another peer.
+    private func protection(
+        of request: DownloadRequest, against offer: DownloadOffer, _ own: PeerPerformance, impatient: Instant,
+        _ now: Instant
+    ) -> Instant {
+        guard let holder = peers[request.peer.connection] else { return now }
+        guard !holder[offer.kind].isWorse(than: own, slack: Self.copyTime) else { return now }
+        if link.isContended(now: now) {
+            let arriving = pending.count { request.overlaps($0) && link.isArriving(from: $0.peer.connection, now: now) }
+            let end = request.sentAt + offer.peer.scaled(Self.transferTime) * (1 << (2 * min(max(0, arriving - 1), 4)))
+            if end > now { return min(end, now + Downlink.period) }
+        }
+        guard request.isCopy else { return now }
+        // One copy is enough, for a while. New connections can't hold back an older one whose patience has ended.
+        let end = request.sentAt + max(offer.peer.scaled(Self.copyTime), own.expectedTime * 2)
+        return holder.seniority < offer.seniority ? end : min(end, impatient)
     }
 
-    /// Sets the time at which a pause ends, or a request becomes late for one of the peers that are still free.
-    mutating func scheduleWakeUp(of kind: DownloadKind, free: [DownloadOffer], now: Instant) {
+    /// The pending requests for the same work as an answered one that will probably be answered too.
+    func dependableCopies(of request: DownloadRequest, now: Instant) -> [DownloadRequest] {
+        guard let own = peers[request.peer.connection] else { return [] }
+        return pending.filter {
+            $0.overlaps(request) && peers[$0.peer.connection]?.willAnswer($0, after: request, of: own, now: now) == true
+        }
+    }
+
+    /// Charges the peers that were idle for the time since `wait`.
+    mutating func endWait(for kind: DownloadKind, now: Instant) {
+        for connection in exchange(&lanes[kind.rawValue].idle, with: []) { peers[connection]?[kind].endWait(now: now) }
+    }
+
+    /// Records which peers have nothing to do, and sets the time at which one may take work over, or a pause ends.
+    mutating func wait(for kind: DownloadKind, idle: [DownloadOffer], now: Instant) {
         var earliest: Instant?
         func note(_ moment: Instant?) { if let moment, moment > now { earliest = .earliest(earliest, moment) } }
         for record in peers.values { note(record[kind].pause?.until) }
-        for offer in free {
-            for request in pending { note(lateTime(of: request, for: offer, now)) }
+        if !hasLinkRoom(for: kind, now: now) { note(now + Downlink.period / 2) }
+        for offer in idle where pending.contains(where: { $0.kind == kind && $0.peer != offer.peer }) {
+            peers[offer.peer.connection]?[kind].beginWait(now: now)
+            lanes[kind.rawValue].idle.append(offer.peer.connection)
+            for (_, time) in takeoverTimes(for: offer, isIdle: true, now) { note(time) }
         }
         lanes[kind.rawValue].wakeUp = earliest
     }
 
     /// Records that nothing of a kind is missing.
-    mutating func setIdle(_ kind: DownloadKind) {
+    mutating func setIdle(_ kind: DownloadKind, now: Instant) {
+        if !lanes[kind.rawValue].idle.isEmpty { endWait(for: kind, now: now) }
         if lanes[kind.rawValue].wakeUp != nil { lanes[kind.rawValue].wakeUp = nil }
     }
 }

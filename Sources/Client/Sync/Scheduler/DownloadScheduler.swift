@@ -1,61 +1,22 @@
 package import StarlingDevP2P
 import StarlingEthWire
+import StarlingPrimitives
 import StarlingSansIO
 
 /// The peers and the pending requests of all downloads. It decides whom to ask and when to ask another
 /// (`DownloadScheduler+Choice.swift`); downloaders only say what is missing, and check what arrives.
 ///
 ///     ask --> pending -- receive --> the downloader checks the response -- finish
-///     pending -- late --> released: its work is open to other peers, and its response still counts
-///     pending -- timeout --> released, and remembered for a late response
+///     pending -- another peer takes its work over --> still pending, and its response still counts
+///     pending -- timeout --> its work is open again, and it is remembered for a late response
 package struct DownloadScheduler: Sendable {
-    struct PeerRecord: Sendable {
-        /// The peer with its version of each protocol; nil if it doesn't share that one.
-        var eth: Peer?
-        var snap: Peer?
-        /// The blocks that it claims to have.
-        var earliest: UInt64 = 0
-        var latest: UInt64?
-        /// Until when a large message from it counts as arriving.
-        var arrivingUntil: Instant = .init(nanoseconds: .min)
-        /// By `DownloadKind`.
-        var performance: [PeerPerformance]
-        /// The statistics for operators; nil before the first request.
-        var responses: ResponseRecord?
-        /// The latest requests that have timed out, oldest first.
-        var expired: [DownloadRequest] = []
-        /// The ID of the last request that was dropped from `expired`.
-        var lastForgotten: UInt64 = 0
-
-        subscript(kind: DownloadKind) -> PeerPerformance {
-            get { performance[kind.rawValue] }
-            set { performance[kind.rawValue] = newValue }
-        }
-
-        func isArriving(now: Instant) -> Bool { arrivingUntil > now }
-
-        /// The session that can serve a kind of request; nil if there is none.
-        func session(for kind: DownloadKind) -> (peer: Peer, usesSnap: Bool)? {
-            switch kind {
-            case .state, .stateProof: return snap.map { ($0, true) }
-            default:
-                guard let eth else { return nil }
-                guard let records = kind.records, !records.isSupported(by: EthVersion(of: eth)) else {
-                    return (eth, false)
-                }
-                return snap.flatMap { records.isSupported(bySnap: $0.version) ? ($0, true) : nil }
-            }
-        }
-    }
-
     /// The state of one kind of request.
     struct Lane: Sendable {
         let policy: DownloadPolicy
         /// When a pause ends or a request becomes late; nil while nothing is missing.
         var wakeUp: Instant?
-        /// When the last response came.
-        var answeredAt: Instant = .init(nanoseconds: .min)
-        var nextTrial: Instant = .init(nanoseconds: .min)
+        /// The peers whose patience is running out.
+        var idle: [ConnectionID] = []
     }
 
     /// A request that has ended without a response. Its downloader has yet to reopen its work.
@@ -64,13 +25,18 @@ package struct DownloadScheduler: Sendable {
         let isTimeout: Bool
     }
 
-    private static let maxExpiredPerPeer: Int = 8
+    /// How long a response may keep arriving before its request times out.
+    private static let maxTransferTime: Duration = .seconds(256)
 
-    private(set) var peers: [ConnectionID: PeerRecord] = [:]
+    var peers: [ConnectionID: DownloadPeer] = [:]
     /// Oldest first.
     var pending: [DownloadRequest] = []
     /// By `DownloadKind`.
     var lanes: [Lane]
+    var link: Downlink = .init()
+    /// The part of the link's budget that transactions take.
+    var reservedBytes: Int = 0
+    private var seniorities: SeniorityList = .init()
     private var ended: [Ended] = []
     private var lastID: UInt64 = 0
 
@@ -91,8 +57,13 @@ package struct DownloadScheduler: Sendable {
 
     /// Adds a peer's sessions. Those that it has already are kept.
     package mutating func add(eth: Peer? = nil, snap: Peer? = nil) {
-        guard let connection = (eth ?? snap)?.connection else { return }
-        var record = peers[connection] ?? PeerRecord(performance: lanes.map { PeerPerformance(size: $0.policy.size) })
+        guard let peer = eth ?? snap else { return }
+        let connection = peer.connection
+        var record =
+            peers[connection]
+            ?? DownloadPeer(
+                seniority: seniorities.next(for: peer.endpoint.ip),
+                performance: lanes.map { PeerPerformance($0.policy, of: peer) })
         record.eth = eth ?? record.eth
         record.snap = snap ?? record.snap
         peers[connection] = record
@@ -117,28 +88,12 @@ package struct DownloadScheduler: Sendable {
     /// Forgets all peers' failures with a kind of request, because other data is wanted now.
     ///
     /// - Parameter reason: the only kind of failure to forget; nil for all.
-    mutating func resume(_ kind: DownloadKind, after reason: DownloadFailure? = nil) {
-        for index in peers.values.indices {
+    /// - Parameter connection: the only peer; nil for all.
+    mutating func resume(_ kind: DownloadKind, after reason: DownloadFailure? = nil, of connection: ConnectionID? = nil)
+    {
+        for index in peers.values.indices where connection ?? peers.keys[index] == peers.keys[index] {
             guard let pause = peers.values[index][kind].pause, reason ?? pause.reason == pause.reason else { continue }
             peers.values[index][kind].resume()
-        }
-    }
-
-    /// Records which peers are sending a large message (`HostContext.transfers`), and postpones timeouts.
-    ///
-    /// A request times out late while its peer is sending; other peers take it over sooner. A silent peer is excused for a
-    /// while, because the other transfers may saturate this node's link.
-    mutating func transfersProgressed(_ transfers: [ConnectionID: Instant]) {
-        guard let latest = transfers.values.max() else { return }
-        for (connection, moment) in transfers { peers[connection]?.arrivingUntil = moment + TransferProgress.grace }
-        // A poll waits for all of its peers, so one must not prolong it.
-        for index in pending.indices where pending[index].kind != .headPoll {
-            let request = pending[index]
-            let silentSince = max(request.sentAt, peers[request.peer.connection]?.arrivingUntil ?? request.sentAt)
-            let limit = min(
-                silentSince + request.timeout * TransferProgress.maxSilenceFactor,
-                request.sentAt + request.peer.scaled(Self.transferAllowance(copies: 1)))
-            pending[index].timeoutAt = max(request.timeoutAt, min(latest + TransferProgress.grace, limit))
         }
     }
 
@@ -156,17 +111,21 @@ package struct DownloadScheduler: Sendable {
         let policy = lanes[kind.rawValue].policy
         let timeout = offer.peer.timeout(policy.timeout * (peers[connection]?[kind].timeoutFactor ?? 1))
         lastID += 1
-        pending.append(
-            DownloadRequest(
-                id: lastID, kind: kind, peer: offer.peer, content: content, size: size, sentAt: now,
-                waitingSince: since ?? now, timeout: timeout,
-                timeoutAt: now + timeout))
+        let response = link.expect(
+            bytes: peers[connection]?[kind].responseBytes ?? 0, from: connection,
+            ahead: pending.reduce(reservedBytes) { $0 + $1.response.bytes }, now: now)
+        var request = DownloadRequest(
+            id: lastID, kind: kind, peer: offer.peer, content: content, blocks: content.blocks,
+            span: content.span(size: size), size: size, isFull: size >= offer.size,
+            response: response, waitingSince: since ?? now, timeout: timeout, timeoutAt: now + timeout)
+        for taken in pending where offer.takes.contains(taken.id) && taken.overlaps(request) {
+            request.isCopy = true
+            request.waitingSince = min(request.waitingSince, taken.waitingSince)
+        }
+        pending.append(request)
         peers[connection]?[kind].asked(now: now)
         if peers[connection]?.responses == nil { peers[connection]?.responses = ResponseRecord() }
         peers[connection]?.responses?.asked(now)
-        if lanes[kind.rawValue].nextTrial <= now {
-            lanes[kind.rawValue].nextTrial = now + offer.peer.scaled(policy.patience * 2)
-        }
         return lastID
     }
 
@@ -198,7 +157,6 @@ package struct DownloadScheduler: Sendable {
             return nil
         }
         request.latency = now - request.sentAt
-        lanes[request.kind.rawValue].answeredAt = now
         return request
     }
 
@@ -212,6 +170,12 @@ package struct DownloadScheduler: Sendable {
     mutating func finish(_ request: DownloadRequest, _ outcome: DownloadOutcome) {
         let policy = lanes[request.kind.rawValue].policy
         peers[request.peer.connection]?[request.kind].record(outcome, of: request, policy)
+        guard case .delivered(_, let share) = outcome else { return }
+        seniorities.delivered(by: request.peer.endpoint.ip)
+        let concurrent = pendingCount(of: request.kind) + 1
+        for index in peers.values.indices where peers.keys[index] != request.peer.connection {
+            peers.values[index][request.kind].othersDelivered(share, of: request, concurrent: concurrent, policy)
+        }
     }
 
     /// Pauses a peer whose earlier response has turned out to be invalid.
@@ -219,24 +183,36 @@ package struct DownloadScheduler: Sendable {
         peers[peer.connection]?[kind].fail(.invalid, askedAt: now, lanes[kind.rawValue].policy)
     }
 
-    /// Ends the requests that have timed out.
+    /// Ends the requests that have timed out. The time in which the link was full doesn't count, nor does a response time out
+    /// while it is arriving.
     mutating func expire(now: Instant) {
         for index in lanes.indices where lanes[index].wakeUp ?? .distantFuture <= now { lanes[index].wakeUp = nil }
+        // A poll waits for all of its peers, so one must not prolong it.
+        for index in pending.indices where pending[index].timeoutAt <= now && pending[index].kind != .headPoll {
+            let request = pending[index]
+            let isArriving = link.isArriving(from: request.peer.connection, now: now)
+            let late = link.lateTime(of: request.response, patience: request.timeout, now: now)
+            pending[index].timeoutAt = min(
+                isArriving ? max(late, now + Downlink.period) : late,
+                request.sentAt + request.peer.scaled(Self.maxTransferTime))
+        }
         while let index = pending.firstIndex(where: { $0.timeoutAt <= now }) {
             var request = end(at: index, now)
             let connection = request.peer.connection
             let owesMore = owesResponse(connection)
             finish(request, .failed(.timeout))
             ended.append(Ended(request: request, isTimeout: true))
-            request.isReleased = true
+            request.hasTimedOut = true
             peers[connection]?.responses?.timedOut(owesMore: owesMore, now)
-            peers[connection]?.remember(request, limit: Self.maxExpiredPerPeer)
+            peers[connection]?.remember(request)
         }
     }
 
     /// Removes and returns the next request of a kind that has ended without a response.
-    mutating func nextEnded(of kind: DownloadKind) -> Ended? {
-        ended.firstIndex { $0.request.kind == kind }.map { ended.remove(at: $0) }
+    mutating func nextEnded(of kind: DownloadKind, now: Instant) -> Ended? {
+        guard let index = ended.firstIndex(where: { $0.request.kind == kind }) else { return nil }
+        seniorities.wasted(now - ended[index].request.sentAt, by: ended[index].request.peer.endpoint.ip)
+        return ended.remove(at: index)
     }
 
     private mutating func end(at index: Int, _ now: Instant) -> DownloadRequest {
@@ -247,12 +223,5 @@ package struct DownloadScheduler: Sendable {
 
     private func owesResponse(_ connection: ConnectionID) -> Bool {
         pending.contains { $0.peer.connection == connection }
-    }
-}
-
-extension DownloadScheduler.PeerRecord {
-    fileprivate mutating func remember(_ request: DownloadRequest, limit: Int) {
-        expired.append(request)
-        if expired.count > limit { lastForgotten = max(lastForgotten, expired.removeFirst().id) }
     }
 }

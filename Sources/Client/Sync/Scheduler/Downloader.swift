@@ -3,45 +3,69 @@ import StarlingSansIO
 
 /// Knows which data of some kinds is missing, and checks it when it arrives. The shared scheduler does the rest.
 protocol Downloader {
-    /// Asks a peer for the most urgent open work that it can serve, and returns whether there was any.
+    /// Asks a peer for the most urgent work that it can serve and may take, and returns whether there was any.
     mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool
 
     /// Opens the work of a request to other peers. The response may still come.
     mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler)
 
+    /// Gives a pending request those parts of its work that are open.
+    mutating func claim(_ request: DownloadRequest)
+
     mutating func report(_ offence: Offence, by peer: Peer)
 }
 
 extension Downloader {
-    /// Gives free peers the late work of others, and then new work.
+    /// Gives free peers the late work of others, and then new work. Peers that are still idle take over any work once their
+    /// patience has run out.
     ///
     /// - Parameter preferred: a peer to ask before all others.
     mutating func assign(
         _ kind: DownloadKind, preferring preferred: ConnectionID? = nil, _ now: Instant,
         _ scheduler: inout DownloadScheduler
     ) {
-        for offer in scheduler.offers(kind, preferring: preferred, isTrial: false, now: now) {
-            guard let late = scheduler.takeOver(by: offer, now: now) else { continue }
-            release(late, now, &scheduler)
-            if let offer = scheduler.offer(kind, of: offer.peer.connection) { _ = request(offer, now, &scheduler) }
+        scheduler.endWait(for: kind, now: now)
+        var free = scheduler.offers(kind, preferring: preferred, now: now)
+        takeOver(by: free, isIdle: false, now, &scheduler)
+        var isAssigning = true
+        while isAssigning {
+            free = scheduler.offers(kind, preferring: preferred, now: now)
+            // The limit of requests doesn't apply to the best peer, or others could keep it from working.
+            let isFull = scheduler.pendingCount(of: kind) >= scheduler.lanes[kind.rawValue].policy.maxCount
+            isAssigning =
+                scheduler.hasLinkRoom(for: kind, now: now)
+                && free.contains { offer in
+                    (!isFull || offer.peer.connection == preferred || scheduler.isFastest(offer, now: now))
+                        && request(offer, now, &scheduler)
+                }
         }
-        while true {
-            let isTrial = scheduler.isTrialDue(kind, now: now)
-            let free = scheduler.offers(kind, preferring: preferred, isTrial: isTrial, now: now)
-            guard scheduler.hasRoom(for: kind), !scheduler.isCopyingTransfer(of: kind, now: now),
-                free.contains(where: { request($0, now, &scheduler) })
-            else {
-                return scheduler.scheduleWakeUp(of: kind, free: free, now: now)
-            }
+        // A peer that only the link keeps from working isn't idle.
+        if !scheduler.hasLinkRoom(for: kind, now: now) { free = [] }
+        takeOver(by: free.sorted { $0.seniority < $1.seniority }, isIdle: true, now, &scheduler)
+        scheduler.wait(for: kind, idle: free.compactMap { scheduler.offer(kind, of: $0.peer.connection) }, now: now)
+    }
+
+    private mutating func takeOver(
+        by offers: [DownloadOffer], isIdle: Bool, _ now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
+        for offer in offers {
+            while let taking = scheduler.takeover(by: offer, isIdle: isIdle, now: now), request(taking, now, &scheduler)
+            {}
         }
     }
 
     /// Reopens the work of requests that have timed out, or whose peers have left.
     mutating func releaseEnded(_ kind: DownloadKind, _ now: Instant, _ scheduler: inout DownloadScheduler) {
-        while let ended = scheduler.nextEnded(of: kind) {
+        while let ended = scheduler.nextEnded(of: kind, now: now) {
             if ended.isTimeout { report(.requestTimeout, by: ended.request.peer) }
-            if !ended.request.isReleased { release(ended.request, now, &scheduler) }
+            reopen(ended.request, now, &scheduler)
         }
+    }
+
+    /// Opens the work of a request that has ended, except for what other peers have been asked for too.
+    mutating func reopen(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
+        release(request, now, &scheduler)
+        for other in scheduler.pending.reversed() where other.overlaps(request) { claim(other) }
     }
 
     /// Returns the request that a response answers; nil if there is none, which may be an offence.
@@ -61,6 +85,6 @@ extension Downloader {
     ) {
         if let offence { report(offence, by: request.peer) }
         scheduler.finish(request, .failed(offence == nil ? .empty : .invalid))
-        if !request.isReleased { release(request, now, &scheduler) }
+        reopen(request, now, &scheduler)
     }
 }

@@ -30,7 +30,10 @@ extension DownloadScheduler {
             if index == downloads.count { downloads.append(PeerDownload(kind: kind.name)) }
             downloads[index].pendingCount += performance.pendingCount
             downloads[index].bytesPerSecond += performance.rate(now: now)
-            let isLate = pending.contains { $0.isReleased && $0.kind == kind && $0.peer.connection == peer.connection }
+            let isLate = pending.contains { request in
+                request.kind == kind && request.peer == peer
+                    && pending.contains { $0.isCopy && $0.id > request.id && $0.overlaps(request) }
+            }
             if isPaused {
                 downloads[index].pause = performance.pause?.reason.rawValue
             } else if isLate, offer(kind, of: peer.connection) == nil {

@@ -1,12 +1,14 @@
+import StarlingDevP2P
 import StarlingSansIO
 
 /// How one peer serves one kind of request.
+///
+/// Its *patience* is what bounds the time of a download. It runs out while the peer is idle and others hold work, and then the peer
+/// takes that work over. Only valid data restores it, in proportion to the time that this peer needs for such data.
 struct PeerPerformance: Sendable {
-    /// How long its slowest request is remembered.
-    private static let memory: Duration = .seconds(300)
     /// A peer that needs this long for a whole request is failing.
     private static let failingTime: Duration = .seconds(8)
-    private static let fastTime: Duration = .milliseconds(400)
+    private static let fastTime: Duration = .seconds(1)
     private static let maxTimeoutFactor: Int = 4
 
     var size: RequestSize
@@ -16,12 +18,17 @@ struct PeerPerformance: Sendable {
     /// How long it takes to deliver a whole request; zero before its first response. It rises at once and falls slowly, so
     /// a peer that sends a little at a time can't look fast.
     private(set) var requestTime: Duration = .zero
-    /// When its last useful response came.
-    private(set) var deliveredAt: Instant = .init(nanoseconds: .min)
+    /// Whether it has delivered valid data.
+    private(set) var isProven: Bool = false
     /// The latency of its last response.
-    private(set) var latency: Duration = .zero
-    /// The longest latency of the last minutes.
-    private(set) var slowest: (latency: Duration, at: Instant) = (.zero, Instant(nanoseconds: 0))
+    private var latency: Duration = .zero
+    /// The size of its last useful response, or a guess.
+    private(set) var responseBytes: Int = 16 << 10
+    private let roundTrip: Duration
+    private let fullPatience: Duration
+    /// How much of its patience it has spent.
+    private var waited: Duration = .zero
+    private var idleSince: Instant?
     /// The number of failures since its last useful response.
     private(set) var failures: Int = 0
     private(set) var pause: (until: Instant, reason: DownloadFailure)?
@@ -33,24 +40,67 @@ struct PeerPerformance: Sendable {
     /// The start of the wait that `seconds` doesn't include yet.
     private var waitingSince: Instant = .init(nanoseconds: .min)
 
-    init(size: RequestSize) { self.size = size }
+    init(_ policy: DownloadPolicy, of peer: Peer) {
+        size = policy.size
+        roundTrip = min(peer.traits.roundTrip, policy.patience)
+        fullPatience = peer.scaled(policy.patience)
+    }
+
+    /// How long its next response will probably take; before the first one, the round trip of the handshake. A short response doesn't
+    /// inflate it, because the peer may have lacked the rest.
+    var expectedTime: Duration { requestTime > .zero ? min(requestTime, latency * 2) : roundTrip }
+
+    /// Whether it has failed, or has shown far less than another peer.
+    func isWorse(than other: PeerPerformance, slack: Duration) -> Bool {
+        failures > 0 || other.isProven && (!isProven || requestTime > other.requestTime * 4 + slack)
+    }
+
+    // MARK: Patience
+
+    /// How long it waits for other peers at most.
+    var patience: Duration { max(fullPatience, expectedTime * 2) }
+
+    /// When its patience ends if it stays idle.
+    func patienceEnd(now: Instant) -> Instant { (idleSince ?? now) + max(.zero, patience - waited) }
+
+    mutating func beginWait(now: Instant) { idleSince = now }
+
+    mutating func endWait(now: Instant) {
+        if let since = idleSince.take() { waited = max(.zero, min(patience, waited + (now - since))) }
+    }
+
+    /// Restores patience after another peer's response: half as much again as this peer would have needed for it.
+    ///
+    /// - Parameter concurrent: the number of requests that were pending, which this peer might have served in parallel.
+    mutating func othersDelivered(
+        _ share: Double, of request: DownloadRequest, concurrent: Int, _ policy: DownloadPolicy
+    ) {
+        let part = request.isFull ? min(1, Double(request.size) / Double(size.count)) : 1
+        restorePatience(expectedTime * (1.5 * share * part / Double(min(concurrent, depth(policy)))))
+    }
+
+    private mutating func restorePatience(_ time: Duration) {
+        // The time of a wait that is still running has yet to be charged.
+        waited = max(idleSince == nil ? .zero : .zero - patience, waited - time)
+    }
+
+    // MARK: Requests
 
     /// The valid bytes per second. It decays while the peer owes a response.
     func rate(now: Instant) -> Double {
-        let waited = seconds + (pendingCount > 0 ? (now - waitingSince).inSeconds : 0)
-        return bytes / max(waited, 0.001)
+        bytes / max(seconds + (pendingCount > 0 ? (now - waitingSince).inSeconds : 0), 0.001)
     }
 
     /// Whether it can take another request.
-    func hasRoom(_ policy: DownloadPolicy) -> Bool {
-        let isFast = size.isLargest && requestTime < Self.fastTime
-        return pendingCount < policy.maxPerPeer + (isFast ? policy.extraPerFastPeer : 0)
+    func hasRoom(_ policy: DownloadPolicy) -> Bool { pendingCount < depth(policy) }
+
+    /// The number of requests that it gets at once.
+    private func depth(_ policy: DownloadPolicy) -> Int {
+        policy.maxPerPeer + (size.isLargest && isProven && latency < Self.fastTime ? policy.extraPerFastPeer : 0)
     }
 
     /// Whether it has delivered its latest requests within a second.
     var isPrompt: Bool { failures == 0 && bytes > 0 && requestTime <= .seconds(1) }
-
-    var isUntried: Bool { askedAt.nanoseconds == .min }
 
     func isPaused(now: Instant) -> Bool { pause.map { $0.until > now } ?? false }
 
@@ -77,13 +127,13 @@ struct PeerPerformance: Sendable {
 
     mutating func record(_ outcome: DownloadOutcome, of request: DownloadRequest, _ policy: DownloadPolicy) {
         latency = request.latency
-        if request.latency > slowest.latency || request.sentAt > slowest.at + Self.memory {
-            slowest = (request.latency, request.sentAt)
-        }
+        // Working earns it half of the time to wait for others.
+        restorePatience(request.latency / (2 * (pendingCount + 1)))
         switch outcome {
         case .delivered(let count, let share):
             bytes += Double(count)
-            deliveredAt = request.sentAt + request.latency
+            isProven = true
+            responseBytes = count
             measure(.seconds(min(request.latency.inSeconds / max(share, 1e-6), 3_600)))
             if pause?.reason != .invalid || !isPaused(now: request.sentAt) { resume() }
         case .surplus: measure(request.latency)

@@ -10,6 +10,8 @@ struct RequestSize: Hashable, Sendable {
     private let range: ClosedRange<Int>
     private let minLatency: Duration
     private(set) var count: Int
+    /// Whether the peer has a limit of its own, usually of bytes, that a response has reached.
+    private var isLimited: Bool = false
 
     /// - Parameters:
     ///   - first: the size of a peer's first request.
@@ -24,12 +26,12 @@ struct RequestSize: Hashable, Sendable {
     var least: Int { range.lowerBound }
 
     /// Whether requests can't grow any further.
-    var isLargest: Bool { count == range.upperBound }
+    var isLargest: Bool { count == range.upperBound || isLimited }
 
     /// Records a response with `received` of `requested` items.
     mutating func responded(_ received: Int, of requested: Int, after latency: Duration) {
         if received < requested {
-            // The peer has a limit of its own, usually of bytes.
+            isLimited = true
             count = max(range.lowerBound, received)
         } else if latency < minLatency {
             return
@@ -42,5 +44,8 @@ struct RequestSize: Hashable, Sendable {
     }
 
     /// Records a late or missing response.
-    mutating func timedOut() { count = range.lowerBound }
+    mutating func timedOut() {
+        count = range.lowerBound
+        isLimited = false
+    }
 }

@@ -5,8 +5,8 @@ import StarlingEthWire
 /// The sliding window of headers that are in flight, or received and not yet stored: contiguous ranges (parts), the
 /// highest first. They arrive from several peers in any order, and are linked from the top.
 ///
-///     missing -- claim --> requested -- respond --> received -- advance --> removed
-///     requested -- late, or the peer has left --> missing      received -- invalid headers --> missing
+///     missing -- choose --> requested -- respond --> received -- advance --> removed
+///     requested -- timeout, or the peer has left --> missing      received -- invalid headers --> missing
 struct HeaderWindow: Sendable {
     enum State: Sendable {
         case missing
@@ -86,22 +86,25 @@ struct HeaderWindow: Sendable {
 
     /// Chooses headers to request from a peer.
     ///
-    /// - Parameters:
-    ///   - limit: the maximum number of headers.
-    ///   - latest: the highest number that the peer has; nil if unknown.
-    ///   - isFirstOnly: whether only the first part may be chosen, which is requested by its hash.
-    /// - Returns: the index of a missing part; nil if there is nothing to request.
-    mutating func claim(_ limit: Int, of peer: Peer, latest: UInt64?, isFirstOnly: Bool) -> Int? {
+    /// - Parameter isFirstOnly: whether only the first part may be chosen, which is requested by its hash.
+    /// - Returns: the index of a part; nil if there is nothing to request.
+    mutating func choose(for offer: DownloadOffer, isFirstOnly: Bool) -> Int? {
+        let limit = offer.size
+        let latest = offer.latest
         let index = parts.indices.first { index in
-            guard case .missing = parts[index].state else { return false }
+            switch parts[index].state {
+            case .missing: guard offer.isFor(nil) else { return false }
+            case .requested(let holder): guard offer.isFor(holder) else { return false }
+            case .received: return false
+            }
             return index == 0 || !isFirstOnly && latest.map { parts[index].top <= $0 } ?? true
         }
         if let index {
             split(index, at: UInt64(limit))
             return index
         }
-        guard next >= floor, parts.count < Self.maxParts, parts.isEmpty || !isFirstOnly,
-            latest.map({ next <= $0 }) ?? true || parts.isEmpty, count(of: peer) < Self.maxPartsPerPeer
+        guard offer.isFor(nil), next >= floor, parts.count < Self.maxParts, parts.isEmpty || !isFirstOnly,
+            latest.map({ next <= $0 }) ?? true || parts.isEmpty, count(of: offer.peer) < Self.maxPartsPerPeer
         else { return nil }
         let count = min(UInt64(limit), next - floor + 1)
         parts.append(Part(top: next, count: count, state: .missing))
@@ -134,6 +137,14 @@ struct HeaderWindow: Sendable {
     mutating func release(_ id: UInt64) {
         for index in parts.indices {
             if case .requested(id) = parts[index].state { parts[index].state = .missing }
+        }
+    }
+
+    /// Gives a pending request the missing parts that it covers.
+    mutating func claim(_ request: Request, count: Int, by holder: UInt64) {
+        for index in parts.indices where request.window == id && parts[index].top <= request.top {
+            guard case .missing = parts[index].state, request.top - parts[index].top < count else { continue }
+            parts[index].state = .requested(id: holder)
         }
     }
 

@@ -48,7 +48,7 @@ extension TrustedHeaders {
             taskState = .running
             outbox.append(.run(TrustedHeadersTask(work: work, chain: chain, target: target)))
         }
-        guard next != nil else { return scheduler.setIdle(.trustedHeaders) }
+        guard next != nil else { return scheduler.setIdle(.trustedHeaders, now: now) }
         openWindow()
         assign(.trustedHeaders, now, &scheduler)
     }
@@ -86,7 +86,7 @@ extension TrustedHeaders: Downloader {
     mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
         let isFirstOnly = hashOnly.contains(offer.peer.connection)
         guard let next,
-            let index = window.claim(offer.size, of: offer.peer, latest: offer.latest, isFirstOnly: isFirstOnly)
+            let index = window.choose(for: offer, isFirstOnly: isFirstOnly)
         else { return false }
         if window.id == 0 {
             lastWindowID += 1
@@ -104,9 +104,18 @@ extension TrustedHeaders: Downloader {
     }
 
     mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
-        if case .poll(let round) = request.content { return pollFailed(round: round, now, &scheduler) }
+        if case .poll(let round) = request.content {
+            if !request.hasTimedOut { pollFailed(round: round, now, &scheduler) }
+            return
+        }
         window.release(request.id)
         for index in parked.indices { parked[index].release(request.id) }
+    }
+
+    mutating func claim(_ request: DownloadRequest) {
+        if case .trustedHeaders(let content) = request.content {
+            window.claim(content, count: request.size, by: request.id)
+        }
     }
 
     mutating func report(_ offence: Offence, by peer: Peer) { outbox.append(.report(offence, by: peer)) }

@@ -150,7 +150,7 @@ package struct TrustedHeaders: Sendable {
         defer { proceed(now, &scheduler) }
         guard let request = accept(requestID, from: peer, bytes: headers.payload.count, now, &scheduler) else { return }
         guard headers.count <= request.size else { return reject(request, as: .protocolBreach, now, &scheduler) }
-        if case .poll(let round) = request.content, !request.isReleased {
+        if case .poll(let round) = request.content, !request.hasTimedOut {
             // The headers are decoded and hashed on a worker thread.
             let work = TrustedHeadersTask.Work.poll(headers, from: peer, round: round)
             outbox.append(.run(TrustedHeadersTask(work: work, chain: TrustedChain(), target: nil)))
@@ -169,7 +169,7 @@ package struct TrustedHeaders: Sendable {
                 parked[index].respond(headers, to: content, from: peer, isFirstOnly: isHashOnly)
             }
         }
-        release(request, now, &scheduler)
+        reopen(request, now, &scheduler)
     }
 
     /// Handles the result of a `run` action.

@@ -158,6 +158,7 @@ extension RelayCommand: Field where Content == RawMessage {
         case .unsubscribe(let topic): out.byte(8).put(topic)
         case .publish(let bytes, let topic): out.byte(9).bytes(bytes).put(topic)
         case .judge(let id, let verdict): out.byte(10).put(id).put(verdict)
+        case .sendAndWait(let message, let id, let resume): out.byte(11).put(message).put(id).put(resume != nil)
         }
     }
 
@@ -174,6 +175,7 @@ extension RelayCommand: Field where Content == RawMessage {
         case 8: try .unsubscribe(fields.take())
         case 9: try .publish(fields.bytes(), on: fields.take())
         case 10: try .judge(fields.take(), fields.take())
+        case 11: try .sendAndWait(fields.take(), to: fields.take(), fields.take() ? ReplyTo { _ in } : nil)
         default: throw MalformedField()
         }
     }

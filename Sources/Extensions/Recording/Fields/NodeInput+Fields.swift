@@ -17,7 +17,7 @@ extension NodeInput {
         case .dialFailed(let id): out.byte(3).put(id)
         case .dialPostponed(let id): out.byte(4).put(id)
         case .connection(let id, let events): out.byte(5).put(id).put(events)
-        case .congested(let id, let isCongested): out.byte(6).put(id).put(isCongested)
+        case .written(let id, let bytes): out.byte(6).put(id).put(bytes)
         case .jobCompleted(let id): out.byte(7).put(id.rawValue)
         case .resolved(let lookup, let addresses): out.byte(8).put(lookup.number).put(addresses)
         case .textsResolved(let lookup, let texts): out.byte(9).put(lookup.number).put(lookup.name).put(texts)
@@ -32,7 +32,8 @@ extension NodeInput {
         case .revoke(let revocation, let receiver): out.byte(34).put(AdmissionGate.Command.revoke(revocation, receiver))
         case .setRecordEntry(let key, let rlp): out.byte(35).put(key).bytes(rlp)
         case .seedDiscovery(let id): out.byte(39).put(id)
-        case .transferProgressed(let id): out.byte(64).put(id)
+        case .arrived(let id, let arrival):
+            out.byte(64).put(id).put(arrival.bytes).put(arrival.duration).put(arrival.isPartial).put(arrival.roundTrip)
         case .changeBans(.ban(let target, let duration)): out.byte(65).put(target.description).put(duration)
         case .changeBans(.lift(let target)): out.byte(66).put(target.description)
         case .findNode(let id): out.byte(40).put(id)
@@ -52,7 +53,7 @@ extension NodeInput {
         case 3: try .dialFailed(fields.take())
         case 4: try .dialPostponed(fields.take())
         case 5: try .connection(fields.take(), fields.take())
-        case 6: try .congested(fields.take(), fields.take())
+        case 6: try .written(fields.take(), bytes: fields.take())
         case 7: try .jobCompleted(JobID(rawValue: fields.take()))
         case 8: try .resolved(pending.takeLookup(fields.take()), fields.take())
         case 9: try .textsResolved(pending.takeLookup(fields.take(), name: fields.take()), fields.take([String]?.self))
@@ -81,7 +82,11 @@ extension NodeInput {
         case 38: try .command(fields.take(), ChainCommand.historyStored)
         case 39: try .seedDiscovery(fields.take())
         case 40: try .findNode(fields.take())
-        case 64: try .transferProgressed(fields.take())
+        case 64:
+            try .arrived(
+                fields.take(),
+                Arrival(
+                    bytes: fields.take(), duration: fields.take(), isPartial: fields.take(), roundTrip: fields.take()))
         case 65: try .changeBans(.ban(required(BanTarget(fields.take(String.self))), fields.take()))
         case 66: try .changeBans(.lift(required(BanTarget(fields.take(String.self)))))
         case 80: try .command(fields.take(), ChainCommand.awaitReady(after: fields.take(), ReplyTo { _ in }))

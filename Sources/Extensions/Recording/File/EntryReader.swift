@@ -14,7 +14,7 @@ struct EntryReader {
         self.path = path
         do throws(InputError) { file = try FileReader(path, .record) } catch { throw .unreadable("\(error)") }
         guard try read(RecordingFormat.magic.count) == RecordingFormat.magic else { throw .notARecording(path: path) }
-        guard try read(1).contains(where: RecordingFormat.readableVersions.contains) else {
+        guard try read(1) == [RecordingFormat.version] else {
             throw .unsupportedFormat(path: path)
         }
         isClosed = try read(1) != [0]

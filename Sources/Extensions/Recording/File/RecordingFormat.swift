@@ -6,11 +6,7 @@
 enum RecordingFormat {
     static let magic = Array("starling record\n".utf8)
     /// Increment it whenever an encoding or digest in this module changes.
-    static let version: UInt8 = 10
-    /// Earlier versions lack only settings and commands: 9 drafts that skip transactions, 8 blob retention, 7 the
-    /// sender allowlist and node lookups, 6 the slot policy and discovery seeds, 5 file selection and UDP
-    /// trackers, 4 all of BitTorrent, 3 also those of transports, and 2 also those of admission, sentries and slow links.
-    static let readableVersions: ClosedRange<UInt8> = 2...version
+    static let version: UInt8 = 11
     /// The offset of the flag that is set to 1 after the last entry is written.
     static let closedOffset = magic.count + 1
     static let prefixBytes = 8

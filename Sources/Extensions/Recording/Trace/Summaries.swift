@@ -26,9 +26,9 @@ extension NodeInput {
             }
         // These have large contents.
         case .socket, .setAdmissionPolicy, .revoke, .setRecordEntry: caseName(self)
-        case .start, .accepted, .dialFailed, .dialPostponed, .congested, .resolved, .textsResolved, .addPeer,
+        case .start, .accepted, .dialFailed, .dialPostponed, .written, .resolved, .textsResolved, .addPeer,
             .removePeer, .trust, .controlSent, .clockSet, .deadlineReached, .stop, .changeBans, .expect, .seedDiscovery,
-            .findNode, .reach, .transferProgressed:
+            .findNode, .reach, .arrived:
             "\(self)"
         }
     }

@@ -90,7 +90,7 @@ package struct Gethlighting: Behaviour {
         let (sync, blocks) = (DownloadLimits.standard, BlockGossipLimits())
         let limit: Duration? =
             switch (outgoing.ethID, outgoing.blocksID) {
-            case (.blockHeaders, _): isPrompt ? sync.headersPatience : sync.headersTimeout
+            case (.blockHeaders, _): isPrompt ? sync.rivalDelay : sync.headersTimeout
             case (.blockBodies, _): isPrompt ? sync.bodiesPatience : sync.bodiesTimeout
             case (.pooledTransactions, _): TransactionGossipLimits().requestTimeout
             case (_, .blocks): blocks.requestTimeout

@@ -22,13 +22,12 @@ extension Lane {
     }
 
     func perform(_ actions: [AdversaryAction], by node: SimulatedNode) {
-        let local = node.clock.local(now)
         for action in actions {
             switch action {
             case .message(let message, let id):
                 guard let connection = node.connections[id] else { continue }
-                connection.machine.send([message], now: local)
-                flush(id, connection, of: node)
+                connection.replace([], by: [message])
+                send(messages: [message], on: id, connection, of: node)
             case .bytes(let bytes, let id):
                 guard let connection = node.connections[id] else { continue }
                 send(bytes, on: id, connection, of: node)

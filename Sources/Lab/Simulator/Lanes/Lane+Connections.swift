@@ -108,15 +108,9 @@ extension Lane {
             return enqueue(.closed(from, after: nil), node)
         }
         connection.machine.receive(bytes[...], now: node.clock.local(now))
-        if connection.machine.takeProgress() { handle(.transferProgressed(id), at: node) }
+        if let arrival = connection.machine.takeArrival() { handle(.arrived(id, arrival), at: node) }
         flush(id, connection, of: node)
     }
-
-    /// The bandwidth below which a batch of messages is split into several writes: 20 Mbit/s, in bytes per second. On
-    /// faster links a batch is one write, which saves events.
-    private static let slowBandwidth: Double = 2_500_000
-    /// The transmission time of one write on a slow link. A write is extended to the end of its last message.
-    private static let writeSeconds: Double = 0.005
 
     /// Sends a batch of messages, in several writes if the link is slow.
     ///
@@ -128,12 +122,12 @@ extension Lane {
         defer { flush(id, connection, of: node) }
         let local = node.clock.local(now)
         let bandwidth = simulation.network.accessBandwidth(from: node.index, to: Int(connection.remote.node))
-        guard bandwidth < Self.slowBandwidth else { return connection.machine.send(messages, now: local) }
+        guard bandwidth < VirtualConnection.slowBandwidth else { return connection.machine.send(messages, now: local) }
         var bytes = 0
         for message in messages {
             connection.machine.send([message], now: local)
             bytes += message.frameBytes
-            guard Double(bytes) >= bandwidth * Self.writeSeconds else { continue }
+            guard Double(bytes) >= bandwidth * VirtualConnection.writeSeconds else { continue }
             write(id, connection, of: node)
             bytes = 0
         }
@@ -154,8 +148,9 @@ extension Lane {
             }
             let control = connection.machine.takeControlBytes()
             if control > 0 { handle(.controlSent(control), at: node) }
+            if !events.isEmpty { handle(.connection(id, events), at: node) }
+            if let written = connection.takeWritten(id) { handle(written, at: node) }
             guard !events.isEmpty else { return }
-            handle(.connection(id, events), at: node)
             if case .identified = events[0], simulation.nodes[Int(connection.remote.node)].outage == .tooManyPeers {
                 connection.machine.disconnect(.tooManyPeers, now: node.clock.local(now))
             }
@@ -164,24 +159,27 @@ extension Lane {
         }
     }
 
-    /// Sends a connection's output, unless TCP can't accept it yet.
+    /// Sends a connection's output while TCP accepts it.
     private func write(_ id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {
-        guard connection.machine.hasBytes, !connection.isWaiting else { return }
-        let remote = connection.remote
-        let far = Int(remote.node)
+        guard connection.machine.hasBytes else { return }
+        let far = Int(connection.remote.node)
         guard !simulation.network.isBlocked(from: node.index, to: far) else { return }
         let acksAreBlocked = simulation.network.isBlocked(from: far, to: node.index)
-        guard !acksAreBlocked || connection.unacknowledged < TCPModel.initialWindow else { return }
-        if let free = simulation.network.uploadFree(of: node.index, now: now)
-            ?? simulation.network.linkFree(from: node.index, to: far, now: now)
+        while connection.machine.hasBytes, !connection.isWaiting,
+            !acksAreBlocked || connection.unacknowledged < TCPModel.initialWindow
         {
-            connection.isWaiting = true
-            return schedule(.writable(id), at: max(free, now), node)
+            if let free = simulation.network.uploadFree(of: node.index, now: now)
+                ?? simulation.network.linkFree(from: node.index, to: far, now: now)
+            {
+                connection.isWaiting = true
+                return schedule(.writable(id), at: max(free, now), node)
+            }
+            let bandwidth = simulation.network.accessBandwidth(from: node.index, to: far)
+            for segment in connection.takeSegments(at: bandwidth, now: node.clock.local(now)) {
+                if acksAreBlocked { connection.unacknowledged += segment.count }
+                send(segment, on: id, connection, of: node)
+            }
         }
-        let bytes = connection.machine.takeBytes()
-        if acksAreBlocked { connection.unacknowledged += bytes.count }
-        let bandwidth = simulation.network.accessBandwidth(from: node.index, to: far)
-        for segment in bytes.segments(at: bandwidth) { send(segment, on: id, connection, of: node) }
     }
 
     func send(_ bytes: [UInt8], on id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {
@@ -205,15 +203,6 @@ extension Lane {
         guard moment < connection.scheduled ?? .distantFuture else { return }
         connection.scheduled = moment
         schedule(.connectionDeadline(id), at: moment, node)
-    }
-}
-
-extension [UInt8] {
-    /// Splits a write that takes over a quarter of a second, so that the receiver sees its progress.
-    fileprivate func segments(at bytesPerSecond: Double) -> [[UInt8]] {
-        guard Double(count) > bytesPerSecond / 4 else { return [self] }
-        let size = Swift.max(1_024, Int(bytesPerSecond / 4))
-        return stride(from: 0, to: count, by: size).map { Array(self[$0...].prefix(size)) }
     }
 }
 

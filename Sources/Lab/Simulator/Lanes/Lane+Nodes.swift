@@ -68,7 +68,9 @@ extension Lane {
             case .dial(let id, let to, let key): enqueue(.dial(id, to: to, key), node)
             case .send(let id, let messages):
                 guard let connection = node.connections[id] else { continue }
-                send(messages: node.outgoing(messages, on: id, now: now), on: id, connection, of: node)
+                let sent = node.outgoing(messages, on: id, now: now)
+                connection.replace(messages, by: sent)
+                send(messages: sent, on: id, connection, of: node)
             case .disconnect(let id, let reason):
                 guard let connection = node.connections[id] else { continue }
                 connection.machine.disconnect(reason, now: node.clock.local(now))

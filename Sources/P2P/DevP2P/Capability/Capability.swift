@@ -56,6 +56,9 @@ public protocol Capability: EventSource {
     /// Called once for each `peerJoined`, when the peer has disconnected. It is no longer in `node.peers`.
     mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>)
 
+    /// Called when a peer takes more messages, after `node.canSend` has returned false for it.
+    mutating func peerWritable(_ peer: Peer, _ node: inout CapabilityContext<Self>)
+
     /// Called when `node.deadline` is reached. The deadline is reset to nil before the call.
     mutating func deadlineReached(_ node: inout CapabilityContext<Self>)
 
@@ -110,6 +113,7 @@ extension Capability {
     public mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {}
     public mutating func sessionOpened(_ peer: Peer, _ node: inout CapabilityContext<Self>) {}
     public mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {}
+    public mutating func peerWritable(_ peer: Peer, _ node: inout CapabilityContext<Self>) {}
     public mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {}
     public mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {}
     public mutating func topicMessage(

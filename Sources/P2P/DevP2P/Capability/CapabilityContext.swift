@@ -18,6 +18,8 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     @usableFromInline let slots: CapabilitySlots
     @usableFromInline var node: HostContext<C.Event>
     @usableFromInline var jobs: JobTable<C.JobResult>
+    /// The number of effects that `node.pacing` has counted; nil unless `canSend` was called.
+    @usableFromInline var countedEffects: Int?
 
     @inlinable
     init(
@@ -29,11 +31,22 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         self.deadline = deadline
         self.slots = slots
         self.jobs = jobs
+        countedEffects = nil
     }
 
     /// Ends the call, and returns the host context and the job table that this context took over for it.
     @inlinable
-    consuming func end() -> (node: HostContext<C.Event>, jobs: JobTable<C.JobResult>) { (node, jobs) }
+    consuming func end() -> (node: HostContext<C.Event>, jobs: JobTable<C.JobResult>) {
+        if countedEffects != nil { countSends() }
+        return (node, jobs)
+    }
+
+    @usableFromInline mutating func countSends() {
+        var pacing = node.pacing.take() ?? SendPacing()
+        pacing.count(node.effects[(countedEffects ?? 0)...])
+        node.pacing = pacing
+        countedEffects = node.effects.count
+    }
 
     /// The time of this call on the node's monotonic clock. Use it for timers.
     @inlinable
@@ -54,7 +67,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
 
     /// Whether a large message is moving slowly to or from a peer.
     package func isTransferring(with peer: Peer) -> Bool {
-        node.congested.contains(peer.connection) || node.transfers?[peer.connection] != nil
+        node.congested.contains(peer.connection) || node.downlink.isArriving(from: peer.connection, now: node.now)
     }
 
     /// Whether a response may be sent without `serve`: upload is unlimited, and the peer's connection isn't congested.
@@ -68,7 +81,23 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     /// The node's whole store, for jobs.
     package var store: any KeyValueStore { node.store }
 
-    /// Sends a message to one peer. Does nothing if the peer has disconnected.
+    /// Returns whether a peer takes another message now. If not, `peerWritable` is called when it does.
+    ///
+    /// Use it to send bulk data at the speed of the link: a connection is closed if 24 MiB wait for it. The messages that follow in
+    /// the same call are never dropped for an upload limit.
+    public mutating func canSend(to peer: Peer) -> Bool {
+        guard slots.version(of: peer.connection) != nil else { return false }
+        countSends()
+        let isBehind = node.congested.contains(peer.connection) || node.throttled.contains(peer.connection)
+        if !isBehind, node.pacing?.hasRoom(for: peer.connection, available: node.availableUploadBytes) == true {
+            return true
+        }
+        node.effects.append(.awaitWritable(peer.connection, index: slots.first))
+        return false
+    }
+
+    /// Sends a message to one peer. Does nothing if the peer has disconnected. A message above the capability's `limits` isn't sent,
+    /// and the node logs a warning.
     @inlinable
     public mutating func send(_ message: C.Message, to peer: Peer) { broadcast(message, to: [peer]) }
 
@@ -79,15 +108,15 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         broadcast(message, to: receivers ?? peers, gossipKeys: [])
     }
 
-    /// Sends a message as a response, so that it may use the peer's reserve in the upload queue.
-    package mutating func respond(with message: C.Message, to peer: Peer) {
-        broadcast(message, to: [peer], gossipKeys: [], isResponse: true)
+    /// Sends a message that an upload limit may delay, but not drop.
+    package mutating func sendReliably(_ message: C.Message, to receivers: [Peer]) {
+        broadcast(message, to: receivers, gossipKeys: [], mustArrive: true)
     }
 
     /// Sends a message, and records `gossipKeys` in the `DuplicateFilter` of each receiver's connection.
     @inlinable
     package mutating func broadcast(
-        _ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64], isResponse: Bool = false
+        _ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64], mustArrive: Bool = false
     ) {
         for (offset, version) in slots.versions.enumerated() {
             var encoded: OutboundMessage?
@@ -95,7 +124,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
                 var outbound: OutboundMessage =
                     encoded ?? OutboundMessage(message, version: version, capability: slots.first + offset)
                 outbound.gossipKeys = gossipKeys
-                if isResponse { outbound.isResponse = true }
+                if mustArrive || countedEffects != nil { outbound.mustArrive = true }
                 encoded = outbound
                 node.effects.append(.send(peer.connection, outbound))
             }

@@ -111,6 +111,8 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
             if let peer = slots.peers[connection] { withContext(&node) { $0.sessionOpened(peer, &$1) } }
         case .received(let connection, _, let id, let payload): received(id, payload, from: connection, &node)
         case .left(let connection, _): remove(connection, &node)
+        case .writable(let connection, _):
+            if let peer = slots.peers[connection] { withContext(&node) { $0.peerWritable(peer, &$1) } }
         case .deadlineReached:
             guard let deadline, deadline <= node.now else { return }
             due = nil

@@ -12,6 +12,8 @@ public enum HostCall: Sendable {
     case received(ConnectionID, index: Int, id: UInt8, payload: [UInt8])
     /// A peer has left the capability at this index.
     case left(ConnectionID, index: Int)
+    /// The capability at this index may send to a peer again (`HostEffect.awaitWritable`).
+    case writable(ConnectionID, index: Int)
     /// The host's deadline is reached.
     case deadlineReached
     /// The host's job with this ticket has completed (`Job.ticket`).

@@ -14,9 +14,10 @@ public struct HostContext<Event: Sendable>: Sendable {
     public var availableUploadBytes: Int
     /// The connections whose peers read more slowly than this node sends.
     @usableFromInline package var congested: Set<ConnectionID> = []
-    /// The time at which each peer's slow transfer last progressed (`TransferProgress`); nil if there is no such
-    /// transfer. `lend` doesn't pass it on.
-    @usableFromInline package var transfers: [ConnectionID: Instant]? = nil
+    /// The connections for which messages wait for the upload limits.
+    @usableFromInline package var throttled: Set<ConnectionID> = []
+    @usableFromInline var pacing: SendPacing? = nil
+    @usableFromInline package var downlink: Downlink = .init()
     /// The nodes that refuse this one because another node with its ID is connected to them; nil if there are none.
     /// `lend` doesn't pass it on.
     package var witnesses: Set<NodeID>? = nil
@@ -52,7 +53,11 @@ public struct HostContext<Event: Sendable>: Sendable {
         var context = HostContext<Other>(
             now: now, wall: wall, random: random, availableUploadBytes: availableUploadBytes, store: store)
         context.congested = congested
+        context.throttled = throttled
+        context.downlink = downlink
+        context.pacing = pacing
         body(&context)
+        pacing = context.pacing
         random = context.random
         if context.hasOffences { hasOffences = true }
         return context.effects

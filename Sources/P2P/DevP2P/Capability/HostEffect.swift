@@ -7,6 +7,8 @@ public import StarlingPrimitives
 public enum HostEffect<Event: Sendable>: Sendable {
     /// Sends an encoded and compressed message on the connection.
     case send(ConnectionID, OutboundMessage)
+    /// Asks for `HostCall.writable` as soon as the connection takes more messages of the capability at this index.
+    case awaitWritable(ConnectionID, index: Int)
     /// Closes the connection for all capabilities, with this reason in the Disconnect message.
     case disconnect(ConnectionID, DisconnectReason)
     /// Completes the session's handshake. `isBehind` is true if the peer reported that it is far behind.
@@ -84,6 +86,7 @@ extension HostEffect {
     public func map<Other: Sendable>(_ event: (Event) -> Other) -> HostEffect<Other> {
         switch self {
         case .send(let id, let message): .send(id, message)
+        case .awaitWritable(let id, let index): .awaitWritable(id, index: index)
         case .disconnect(let id, let reason): .disconnect(id, reason)
         case .openSession(let id, let isBehind): .openSession(id, isBehind: isBehind)
         case .sessionRefused(let id, let label, let reason): .sessionRefused(id, label: label, reason: reason)

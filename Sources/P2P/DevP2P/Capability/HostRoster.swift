@@ -42,6 +42,10 @@ package struct HostRoster<Host: Equatable & Sendable, Event: Sendable>: Sendable
     @inlinable
     package func owner(of capability: Int) -> Host { capabilities[capability - firstIndex].owner }
 
+    package func maxMessageBytes(of capability: Int) -> Int {
+        descriptors[capability - firstIndex].limits.maxMessageBytes
+    }
+
     package func hasHandshake(at capability: Int) -> Bool { capabilities[capability - firstIndex].hasHandshake }
 
     /// Stores a host's deadline, and queues its effects.

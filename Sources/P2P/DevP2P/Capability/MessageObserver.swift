@@ -14,6 +14,9 @@ package protocol MessageObserver: AnyObject, Sendable {
     /// A host begins to handle a message, and has finished the previous one.
     func handling(_ id: UInt8, _ payload: [UInt8], of capability: Int, from connection: ConnectionID)
 
+    /// A registered host is called, or, with nil, has returned.
+    func calling(_ host: CapabilityName?)
+
     /// The last message of a batch has been handled.
     func finishedHandling()
 }

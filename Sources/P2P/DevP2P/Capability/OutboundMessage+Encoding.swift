@@ -18,7 +18,7 @@ extension OutboundMessage {
         self.init(
             capability: capability, id: message.id, payload: Snappy.compress(writer.bytes),
             uploadClass: message.uploadClass)
-        isResponse = message.id > 0 && type(of: message).use(of: message.id - 1) == .request
+        mustArrive = message.id > 0 && type(of: message).use(of: message.id - 1) == .request
         stream = message.stream
         endedStreams = message.endedStreams
     }

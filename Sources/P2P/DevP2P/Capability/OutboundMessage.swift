@@ -10,11 +10,11 @@ public struct OutboundMessage: Sendable {
     public let id: UInt8
     /// The RLP payload, compressed with snappy (EIP-706).
     public let payload: [UInt8]
-    /// How the upload budget treats the message.
+    /// The priority of the message.
     public let uploadClass: UploadClass
-    /// Whether the message is a response. Unless its sender says so, this is inferred from its id: in devp2p protocols,
-    /// a response's id is its request's plus one.
-    @usableFromInline package var isResponse: Bool = false
+    /// Whether an upload limit may only delay the message, and not drop it: it is a response, or its sender has flow control. A
+    /// response is recognized by its id, which in devp2p protocols is its request's plus one.
+    @usableFromInline package var mustArrive: Bool = false
     /// The stream that the message belongs to, within the capability (`VersionedMessage.stream`).
     public var stream: UInt64?
     /// The streams that end with this message.

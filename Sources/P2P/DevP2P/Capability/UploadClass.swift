@@ -1,8 +1,8 @@
-/// The priority of a message when the node's upload is limited.
+/// The priority of a message when the link or an upload limit makes messages wait.
 ///
-/// Messages of one class keep their order on a connection. A message of another class may overtake waiting ones. So a
-/// message that changes the meaning of earlier ones must end their stream (`VersionedMessage.endedStreams`) or have
-/// their class.
+/// A capability's messages of one class keep their order on a connection, and one of a higher class may overtake them. So a
+/// message that changes the meaning of earlier ones must have their class. Under an upload limit, `serving` messages may overtake
+/// `relay` ones too.
 public enum UploadClass: String, Hashable, Sendable, CaseIterable {
     /// Small messages that everything else depends on: handshakes, pings, requests, announcements of the chain head.
     /// Always sent.

@@ -21,14 +21,15 @@ public protocol VersionedMessage: Sendable {
     /// This message's id, below `messageCount`.
     var id: UInt8 { get }
 
-    /// The priority of the message when the node's upload is limited. The default is `relay`.
+    /// The priority of the message when messages wait for the link or an upload limit. The default is `relay`.
     var uploadClass: UploadClass { get }
 
     /// The stream of a message in the `relay` class; nil for none. A stream is a group of messages, numbered by the
     /// capability, that `endedStreams` can cancel while they wait for the upload budget.
     var stream: UInt64? { get }
 
-    /// The streams that this message ends. Their messages that are still queued for the same peer are dropped.
+    /// The streams that this message ends. Their messages that wait for the upload budget are dropped, and this message
+    /// overtakes none that the connection has queued.
     var endedStreams: [UInt64] { get }
 
     /// Appends the payload, one RLP item, in the encoding of the given version.

@@ -27,10 +27,15 @@ package struct ConnectionLimits: Sendable {
     package var maxBufferedBytes = 4 << 20
     /// The output in bytes above which the connection stops reading: a peer must read its responses before it sends
     /// more requests.
-    package var pausingOutputBytes = 2 << 20
+    package var pausingOutputBytes = 4 << 20
     /// The output in bytes above which the connection is closed. It has room for the largest message on top of
     /// `pausingOutputBytes`.
     package var maxOutputBytes = 24 << 20
+
+    /// The output in bytes at which a connection is *congested*: responses and senders with flow control wait.
+    package static let congestedBytes: Int = 1 << 20
+    /// The output in bytes below which it no longer is.
+    package static let writableBytes: Int = 512 << 10
 
     /// Creates the default limits, the same as `standard`.
     package init() {}

@@ -11,7 +11,7 @@ extension PeerConnection {
             codec?.append(bytes)
             openFrames(now)
             if case .ready = phase,
-                progress.record(bytes.count, endsWithinFrame: codec?.isWithinFrame() == true, now: now)
+                arrivals.record(bytes.count, endsWithinFrame: codec?.isWithinFrame() == true, now: now)
             {
                 timers.frameReceived(now)
             }
@@ -30,8 +30,8 @@ extension PeerConnection {
         guard case .handshake(var handshake) = phase else { return }
         do {
             guard let (completed, answer) = try handshake.receive(bytes) else { return phase = .handshake(handshake) }
-            output += answer
-            controlBytes += answer.count
+            output.append(handshake: answer)
+            if !answer.isEmpty { arrivals.probe(now: now) }
             beginHello(completed, now)
         } catch {
             end(.protocolError(.handshake(error)), now: now)
@@ -128,6 +128,7 @@ extension PeerConnection {
         codec?.maxContentBytes = codes.maxContentBytes
         ingress = IngressBudget(codes.ranges.map(\.limits), maxBytes: limits.maxBufferedBytes)
         timers.readyBegan(now)
+        arrivals.probeAnswered(now: now)
         events.append(.ready(said))
     }
 
@@ -150,6 +151,7 @@ extension PeerConnection {
         // go-ethereum answers with a Disconnect of the same reason; no client needs it.
         case .disconnect(let reason): end(.remote(reason), now: now)
         case .broken(let error): end(error, now)
+        case .pong: arrivals.probeAnswered(now: now)
         case .ignored: break
         }
     }

@@ -7,7 +7,6 @@ extension PeerConnection {
         package let hasEvents: Bool
         package let hasBytes: Bool
         package let wantsRead: Bool
-        package let isCongested: Bool
         package let deadline: Instant?
     }
 
@@ -15,8 +14,7 @@ extension PeerConnection {
     package var status: Status {
         mutating get {
             Status(
-                ending: ending, hasEvents: hasEvents, hasBytes: hasBytes, wantsRead: wantsRead,
-                isCongested: isCongested, deadline: deadline)
+                ending: ending, hasEvents: hasEvents, hasBytes: hasBytes, wantsRead: wantsRead, deadline: deadline)
         }
     }
 }

@@ -9,7 +9,7 @@ package import StarlingSansIO
 ///
 /// The *driver* is the code that owns the socket and the timer. After every call it checks:
 ///
-/// - `takeBytes`: when the socket is writable;
+/// - `takeBytes`: while the socket is writable, and then `takeWrittenBytes`;
 /// - `takeEvents`: when the node is ready for events, until there are none;
 /// - `wantsRead`: while it is false, the driver doesn't read the socket;
 /// - `deadline`: the driver calls `deadlineReached` then;
@@ -55,14 +55,13 @@ package struct PeerConnection: ~Copyable, Sendable {
     /// Whether payloads are compressed: both ends support a version of the base protocol with snappy.
     var isCompressed = true
 
-    var output: [UInt8] = []
-    var controlBytes = 0
+    var output: SendQueue = .init()
     var events: [ConnectionEvent] = []
     var ingress = IngressBudget()
     var duplicates: DuplicateFilter = DuplicateFilter()
     var pings: TokenBucket
     var timers: ConnectionTimers
-    var progress: TransferProgress = .init()
+    var arrivals: ArrivalMeter = .init()
 
     /// Creates the initiator's end: the one that dialed the peer with `remoteKey`. Its first bytes are ready for
     /// `takeBytes`.
@@ -126,8 +125,10 @@ package struct PeerConnection: ~Copyable, Sendable {
     }
 
     private mutating func begin(with bytes: [UInt8], now: Instant) {
-        (output, controlBytes) = (bytes, bytes.count)
-        if !bytes.isEmpty { timers.outputBegan(now) }
+        output.append(handshake: bytes)
+        guard !bytes.isEmpty else { return }
+        timers.outputBegan(now)
+        arrivals.probe(now: now)
     }
 
     private init(
@@ -149,18 +150,15 @@ package struct PeerConnection: ~Copyable, Sendable {
     package var wantsClose: Bool { ending != .open }
 
     /// Whether `takeBytes` would return anything.
-    package var hasBytes: Bool { !output.isEmpty }
+    package var hasBytes: Bool { output.bytes > 0 }
 
     /// Whether `takeEvents` would return anything.
     package var hasEvents: Bool { !events.isEmpty }
 
-    /// Whether to read the socket. False once closed, while congested, and while too many events wait for the node.
+    /// Whether to read the socket. False once closed, and while too much output or too many events wait.
     package var wantsRead: Bool {
-        !wantsClose && !ingress.isExhausted && output.count < limits.pausingOutputBytes
+        !wantsClose && !ingress.isExhausted && output.bytes < limits.pausingOutputBytes
     }
-
-    /// Whether the peer reads more slowly than this node sends. Delay responses to it until the output has shrunk.
-    package var isCongested: Bool { output.count >= limits.pausingOutputBytes }
 
     /// When to call `deadlineReached`. It moves with every frame, so a driver should leave an early timer as it is, and
     /// check again when it fires.
@@ -174,27 +172,31 @@ package struct PeerConnection: ~Copyable, Sendable {
 
     // MARK: Results for the driver
 
-    /// Removes and returns the bytes to write. Call it only when the socket is writable: the time that bytes wait here
-    /// measures how slowly the peer reads.
+    /// Removes and returns the next batch of bytes to write. Call it only when the socket is writable: until then, urgent messages
+    /// can overtake others, and the time that bytes wait here measures how slowly the peer reads. If more remain, call
+    /// `outputProgressed`.
     package mutating func takeBytes() -> [UInt8] {
-        timers.outputTaken()
-        defer { output = [] }
-        return output
+        prepareBatch()
+        return output.takeBatch()
     }
 
     /// Like `takeBytes()`, but lends the bytes for the call and keeps the buffer for reuse.
     package mutating func takeBytes<R>(_ body: (UnsafeRawBufferPointer) -> R) -> R {
-        timers.outputTaken()
-        defer { output.removeAll(keepingCapacity: output.capacity <= Self.keptCapacity) }
-        return output.withUnsafeBytes(body)
+        prepareBatch()
+        return output.takeBatch(body)
+    }
+
+    private mutating func prepareBatch() {
+        output.fillBatch(&codec)
+        if !output.hasQueued { timers.outputTaken() }
     }
 
     /// Returns the number of bytes since the last call that belong to no capability: handshake, Hello, Ping, Pong and
     /// Disconnect. Senders of capability messages know their sizes (`OutboundMessage.frameBytes`).
-    package mutating func takeControlBytes() -> Int {
-        defer { controlBytes = 0 }
-        return controlBytes
-    }
+    package mutating func takeControlBytes() -> Int { exchange(&output.controlBytes, with: 0) }
+
+    /// Returns the size of the messages that have left the queue, once they amount to 256 KiB; otherwise 0 (`NodeInput.written`).
+    package mutating func takeWrittenBytes() -> Int { output.takeWrittenBytes() }
 
     /// Removes and returns the events, in order. If the connection had stopped reading because the node was behind,
     /// more may follow: call it until it returns none.
@@ -211,11 +213,8 @@ package struct PeerConnection: ~Copyable, Sendable {
         return taken
     }
 
-    /// Returns whether a slow transfer from the peer has progressed since the last call; true at most once a second.
-    package mutating func takeProgress() -> Bool { exchange(&progress.isUnreported, with: false) }
-
-    /// The maximum capacity of an empty output buffer that is kept for reuse.
-    private static let keptCapacity = 1 << 18
+    /// Returns what to report to the node's `Downlink`, if anything. Call it after each `receive`.
+    package mutating func takeArrival() -> Arrival? { arrivals.unreported.take() }
 
     // MARK: Input from the driver
 
@@ -247,15 +246,12 @@ package struct PeerConnection: ~Copyable, Sendable {
         if let timedOut = timers.timedOut(now, phase: phase, isReading: !ingress.isExhausted) {
             end(.timeout(timedOut), telling: timedOut == .idle ? .timeout : nil, now: now)
         } else if case .ready = phase, timers.takePing(now) {
-            releaseMemory()
+            // An idle peer should cost little memory.
+            codec?.releaseMemory()
+            output.releaseMemory()
+            arrivals.probe(now: now)
             send(code: BaseMessage.ping, payload: BaseMessage.emptyList(isCompressed: isCompressed), now: now)
         }
-    }
-
-    /// Frees empty buffers whenever a ping is due, so that an idle peer costs little memory.
-    private mutating func releaseMemory() {
-        codec?.releaseMemory()
-        if output.isEmpty { output = [] }
     }
 
     // MARK: The end
@@ -267,6 +263,7 @@ package struct PeerConnection: ~Copyable, Sendable {
         guard ending == .open else { return }
         let tells = reason != nil && codec != nil
         if let reason {
+            output.fillBatch(upTo: .max, &codec)
             let payload = reason.payload
             send(code: BaseMessage.disconnect, payload: isCompressed ? Snappy.compress(payload) : payload, now: now)
             // The Disconnect may have overflowed the output.
@@ -285,6 +282,6 @@ package struct PeerConnection: ~Copyable, Sendable {
 
     private mutating func finish() {
         ending = .finished
-        output = []
+        output.removeAll()
     }
 }

@@ -23,6 +23,9 @@ package struct Relay<Content: CapabilityMessage>: Capability {
     package private(set) var attachment: UInt64?
 
     private var peers: [ConnectionID: Peer] = [:]
+    /// The senders that wait until one of some peers takes more messages.
+    private var senders: [(peers: Set<ConnectionID>, resume: ReplyTo<Void>)] = []
+    private var isStopping: Bool = false
     /// The topics that the attached program has subscribed to, in that order.
     private var topics: [Topic] = []
 
@@ -45,6 +48,24 @@ package struct Relay<Content: CapabilityMessage>: Capability {
     package mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         peers[peer.connection] = nil
         if attachment != nil { node.emit(.left(peer)) }
+        for index in senders.indices { senders[index].peers.remove(peer.connection) }
+        resumeSenders(&node) { $0.isEmpty }
+    }
+
+    package mutating func peerWritable(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
+        resumeSenders(&node) { $0.contains(peer.connection) }
+    }
+
+    package mutating func stopping(_ node: inout CapabilityContext<Self>) {
+        isStopping = true
+        resumeSenders(&node) { _ in true }
+    }
+
+    private mutating func resumeSenders(
+        _ node: inout CapabilityContext<Self>, where isReady: (Set<ConnectionID>) -> Bool
+    ) {
+        for sender in senders where isReady(sender.peers) { node.reply((), to: sender.resume) }
+        senders.removeAll { isReady($0.peers) }
     }
 
     /// Passes the message to the program, which must validate it within about ten seconds.
@@ -70,6 +91,14 @@ package struct Relay<Content: CapabilityMessage>: Capability {
         case .send(let content, let id):
             if let peer = peers[id] { node.send(RelayedMessage(content), to: peer) }
         case .broadcast(let content): node.broadcast(RelayedMessage(content))
+        case .sendAndWait(let content, let id, let resume):
+            let receivers = id.map { peers[$0].map { [$0] } ?? [] } ?? node.peers
+            node.sendReliably(RelayedMessage(content), to: receivers)
+            guard let resume else { return }
+            if isStopping || receivers.isEmpty || receivers.contains(where: { node.canSend(to: $0) }) {
+                return node.reply((), to: resume)
+            }
+            senders.append((Set(receivers.map(\.connection)), resume))
         case .report(let offence, let id):
             if let peer = peers[id] { node.report(offence, by: peer) }
         case .credit(let merit, let id):
@@ -120,6 +149,8 @@ package enum RelayCommand<Content: CapabilityMessage>: Sendable {
     case send(Content, to: ConnectionID)
     /// Sends a message to all peers that share the capability.
     case broadcast(Content)
+    /// Sends a message to one peer, or with nil to all, and replies when one of them takes more, or all have left.
+    case sendAndWait(Content, to: ConnectionID?, ReplyTo<Void>?)
     /// Reports a peer's offence to the peer book, which may close the connection.
     case report(Offence, by: ConnectionID)
     /// Credits a peer with a merit, which makes it less likely to be rotated out.

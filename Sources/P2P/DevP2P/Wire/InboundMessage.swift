@@ -6,7 +6,8 @@ enum InboundMessage {
     case capability(place: Int, id: UInt8, payload: [UInt8])
     case disconnect(DisconnectReason?)
     case ping
-    /// Pong, a second Hello, or an unused code of the base protocol.
+    case pong
+    /// A second Hello, or an unused code of the base protocol.
     case ignored
     case broken(ConnectionError)
 
@@ -31,6 +32,7 @@ enum InboundMessage {
         case BaseMessage.disconnect: disconnect(payload.withUnsafeBufferPointer { Array($0) }, payload)
         // The payloads of Ping and Pong carry no information, so they aren't decompressed.
         case BaseMessage.ping: .ping
+        case BaseMessage.pong: .pong
         default: .ignored
         }
     }

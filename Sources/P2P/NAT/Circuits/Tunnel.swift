@@ -18,7 +18,6 @@ final class Tunnel: @unchecked Sendable {
     /// The number of received bytes that haven't been credited yet.
     private var uncredited = 0
     private var isPaused = false
-    private var isCongested = false
 
     init(_ id: ConnectionID, relay: Peer, circuit: UInt64, node: NodeID, _ connection: consuming PeerConnection) {
         (self.id, self.relay, self.circuit, self.node) = (id, relay, circuit, node)
@@ -54,7 +53,7 @@ final class Tunnel: @unchecked Sendable {
         while connection.hasEvents, !isPaused || connection.wantsClose {
             out.append(.connection(id, connection.takeEvents(now: now)))
         }
-        write(&out)
+        write(&out, now: now)
         guard !connection.wantsClose else {
             out.append(.send(.close(circuit: circuit), to: relay.connection))
             return false
@@ -63,19 +62,17 @@ final class Tunnel: @unchecked Sendable {
             out.append(.send(.credit(circuit: circuit, UInt32(uncredited)), to: relay.connection))
             uncredited = 0
         }
-        if isCongested ? !connection.hasBytes : connection.isCongested {
-            isCongested.toggle()
-            out.append(.congested(id, isCongested))
-        }
+        if case let bytes = connection.takeWrittenBytes(), bytes > 0 { out.append(.written(id, bytes: bytes)) }
         return true
     }
 
-    private func write(_ out: inout Outbox<ReachEffect>) {
+    private func write(_ out: inout Outbox<ReachEffect>, now: Instant) {
         while credit > 0, !unsent.isEmpty || connection.hasBytes {
             if unsent.isEmpty { unsent = connection.takeBytes()[...] }
             let part = unsent.prefix(min(credit, ReachMessage.maxData))
             unsent = part.count < unsent.count ? unsent.dropFirst(part.count) : []
             credit -= part.count
+            connection.outputProgressed(now: now)
             out.append(.send(.data(circuit: circuit, part), to: relay.connection))
         }
     }

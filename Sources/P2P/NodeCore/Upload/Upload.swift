@@ -16,8 +16,7 @@ struct Upload: Sendable {
         case grant(bytes: Int)
     }
 
-    /// The connections whose peers read more slowly than this node sends.
-    var congested: Set<ConnectionID> = []
+    var congestion: Congestion = .init()
     private var budget: UploadBudget
     private var backlog: RelayBacklog
     private var requests = ServingQueue()
@@ -32,9 +31,9 @@ struct Upload: Sendable {
     init(_ limits: [UploadLimit], maxServing: Int = 4, now: Instant) {
         self.maxServing = max(1, maxServing)
         budget = UploadBudget(limits, now: now)
-        // Messages that can't be sent within four seconds are outdated by then.
+        // Gossip that can't be sent within four seconds is outdated by then.
         let backlogBytes = limits.map { 4 * Double($0.bytes) / $0.period.inSeconds }.min() ?? 0
-        backlog = RelayBacklog(maxBytes: Int(min(backlogBytes, Double(64 << 20))))
+        backlog = RelayBacklog(maxGossipBytes: Int(min(backlogBytes, Double(64 << 20))))
         counters = UploadStatus(limits: limits)
     }
 
@@ -46,27 +45,39 @@ struct Upload: Sendable {
         return status
     }
 
+    /// Tells a host which peers are behind.
+    func describe(in context: inout HostContext<any Sendable>) {
+        context.congested = congestion.congested
+        context.throttled = backlog.peers
+    }
+
+    /// As `Congestion.popWritable`.
+    mutating func popWritable() -> (connection: ConnectionID, index: Int)? {
+        congestion.popWritable(except: backlog.peers)
+    }
+
+    /// As `RelayBacklog.hasOverflowed`.
+    func hasOverflowed(_ connection: ConnectionID) -> Bool { backlog.hasOverflowed(connection) }
+
     /// The number of bytes that can be relayed now; `.max` without a limit.
     mutating func relayCapacity(now: Instant) -> Int {
         guard budget.isLimited else { return .max }
         return backlog.isEmpty ? budget.relayCapacity(now: now) : 0
     }
 
-    /// Returns true and counts the message if it may be sent now. Otherwise queues it, or drops it if the queue is full.
-    ///
-    /// - Parameter hasFlowControl: whether the sender bounds its queued messages itself. They are never dropped.
-    mutating func admit(
-        _ message: OutboundMessage, to connection: ConnectionID, hasFlowControl: Bool = false, now: Instant
-    ) -> Bool {
+    /// Returns true and counts the message if it may be sent now. Otherwise queues it, or drops gossip if the queue is full.
+    mutating func admit(_ message: OutboundMessage, to connection: ConnectionID, now: Instant) -> Bool {
         let bytes = message.frameBytes
         if !message.endedStreams.isEmpty {
-            let ended = backlog.remove(message.endedStreams, of: message.capability, to: connection)
+            let ended = backlog.remove(to: connection) {
+                $0.capability == message.capability && $0.stream.map(message.endedStreams.contains) == true
+            }
             counters.heldBack.relayDropped &+= UInt64(ended)
         }
         if message.uploadClass == .relay, budget.isLimited,
             !backlog.isEmpty || !budget.admits(bytes, .relay, now: now)
         {
-            if backlog.append(message, to: connection, hasFlowControl: hasFlowControl) {
+            if backlog.append(message, to: connection) {
                 counters.heldBack.relayDelayed &+= 1
             } else {
                 counters.heldBack.relayDropped &+= 1
@@ -160,8 +171,8 @@ struct Upload: Sendable {
 
     /// Removes everything that is queued for a closed connection.
     mutating func remove(_ connection: ConnectionID) {
-        congested.remove(connection)
-        backlog.remove(connection)
+        congestion.remove(connection)
+        backlog.remove(to: connection) { _ in true }
         requests.remove(connection)
     }
 

@@ -9,7 +9,7 @@ import Synchronization
 ///
 ///     unconnected --channelActive--> open --Disconnect written--> draining --> closed
 ///
-/// After each batch of reads it passes the events to its owner, writes all output with one flush, and sets its timer.
+/// After each batch of reads it passes the events to its owner, writes what the socket takes, and sets its timer.
 ///
 /// It is `@unchecked Sendable`: its mutable state is confined to `eventLoop`; `acknowledge` and `connectionFailed`, which
 /// any thread may call, hop to it.
@@ -35,8 +35,8 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         var isReading = true
         /// Whether the owner has paused delivery. Events queue in the connection, which then stops reading.
         var isPaused = false
-        /// Whether the owner was notified that the peer is congested.
-        var isCongested = false
+        /// Whether `write` is running. A flush may change the channel's writability, which calls it again.
+        var isWriting: Bool = false
         /// Whether a `FaultyLink` accepts no more output.
         var isLinkFull = false
     }
@@ -135,6 +135,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     func begin(on channel: any Channel) throws {
         dialing = nil
         guard channel.isActive else { throw ChannelError.ioOnClosedChannel }
+        channel.keepLittleUnsent()
         try channel.pipeline.syncOperations.addHandler(self)
         if let context { channelActive(context: context) }
     }
@@ -204,7 +205,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         let now = now
         lastRead.store(now.nanoseconds, ordering: .relaxed)
         buffer.withUnsafeReadableBytes { connection?.receive($0, now: now) }
-        if connection?.takeProgress() == true { owner.connectionProgressed(self) }
+        if let arrival = connection?.takeArrival() { owner.connection(self, measured: arrival) }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) { drainEffects() }
@@ -244,7 +245,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         guard stage == .open || stage == .draining else { return }
         deliverEvents()
         write()
-        reportCongestion()
+        if let bytes = connection?.takeWrittenBytes(), bytes > 0 { owner.connection(self, wrote: bytes) }
         guard let context, let status = connection?.status, stage != .closed else { return }
         switch status.ending {
         case .open: setReading(wantsRead(status), context)
@@ -280,13 +281,6 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         while !flow.isPaused, connection?.status.hasEvents == true, gauge.hasCapacity() { deliverBatch() }
     }
 
-    /// Notifies the owner when the outbox becomes congested, and when it has drained.
-    private func reportCongestion() {
-        guard let status = connection?.status, flow.isCongested ? !status.hasBytes : status.isCongested else { return }
-        flow.isCongested.toggle()
-        owner.connection(self, isCongested: flow.isCongested)
-    }
-
     private func deliverBatch() {
         guard let events = connection?.takeEvents(now: now), !events.isEmpty else { return }
         let weight = events.reduce(0) { $0 + $1.weight }
@@ -294,11 +288,19 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         owner.connection(self, received: events, weight: weight)
     }
 
-    /// Writes if the socket is writable. Until then the bytes stay in the connection, which limits their size and age.
+    /// Writes while the socket is writable. Until then the messages stay in the connection, which orders them and limits their size
+    /// and age.
     private func write() {
-        guard connection?.status.hasBytes == true, !flow.isLinkFull, let context, context.channel.isWritable else {
-            return
+        guard !flow.isWriting else { return }
+        flow.isWriting = true
+        defer { flow.isWriting = false }
+        while connection?.status.hasBytes == true, !flow.isLinkFull, let context, context.channel.isWritable {
+            writeBatch(context)
+            outputProgressed()
         }
+    }
+
+    private func writeBatch(_ context: ChannelHandlerContext) {
         if let control = connection?.takeControlBytes(), control > 0 { setup.bytes.addControl(control) }
         let allocator = context.channel.allocator
         let buffer = connection?.takeBytes { bytes in

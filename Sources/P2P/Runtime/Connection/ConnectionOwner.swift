@@ -9,17 +9,17 @@ protocol ConnectionOwner: AnyObject, Sendable {
     /// thread; the connection stops reading while too many events are unhandled.
     func connection(_ connection: ConnectionHandler, received events: [ConnectionEvent], weight: Int)
 
-    /// The outbox has become congested because the peer reads slowly, or has drained.
-    func connection(_ connection: ConnectionHandler, isCongested: Bool)
+    /// Messages of this size have left the connection's queue.
+    func connection(_ connection: ConnectionHandler, wrote bytes: Int)
 
-    /// A slow transfer from the peer has progressed.
-    func connectionProgressed(_ connection: ConnectionHandler)
+    /// Bytes have arrived that the node's `Downlink` should know of.
+    func connection(_ connection: ConnectionHandler, measured arrival: Arrival)
 
     /// The socket is closed, or the dial has failed. Called once, after all events.
     func connectionClosed(_ connection: ConnectionHandler)
 }
 
 extension ConnectionOwner {
-    func connectionProgressed(_ connection: ConnectionHandler) {}
-    func connection(_ connection: ConnectionHandler, isCongested: Bool) {}
+    func connection(_ connection: ConnectionHandler, measured arrival: Arrival) {}
+    func connection(_ connection: ConnectionHandler, wrote bytes: Int) {}
 }

@@ -11,8 +11,8 @@ final class ConnectionInbox: Sendable {
         case accepted(from: Endpoint)
         case opened(OpenedSocket)
         case events([ConnectionEvent], weight: Int)
-        case congested(Bool)
-        case progressed
+        case written(Int)
+        case arrived(Arrival)
         case closed
     }
 

@@ -19,11 +19,11 @@ extension NodeDriver: ConnectionOwner {
         enqueue(.events(events, weight: weight), of: connection, mayWait: mayWait)
     }
 
-    func connection(_ connection: ConnectionHandler, isCongested: Bool) {
-        enqueue(.congested(isCongested), of: connection)
-    }
+    func connection(_ connection: ConnectionHandler, wrote bytes: Int) { enqueue(.written(bytes), of: connection) }
 
-    func connectionProgressed(_ connection: ConnectionHandler) { enqueue(.progressed, of: connection) }
+    func connection(_ connection: ConnectionHandler, measured arrival: Arrival) {
+        enqueue(.arrived(arrival), of: connection)
+    }
 
     func connectionClosed(_ connection: ConnectionHandler) { enqueue(.closed, of: connection) }
 
@@ -55,8 +55,8 @@ extension NodeDriver: ConnectionOwner {
                 connections[id]?.hasEnded = true
                 setup.logger.trace("connection ended", metadata: ["connection": "\(id)", "cause": "\(cause)"])
             }
-        case .progressed: deliver(.transferProgressed(id))
-        case .congested(let isCongested): deliver(.congested(id, isCongested))
+        case .arrived(let arrival): deliver(.arrived(id, arrival))
+        case .written(let bytes): deliver(.written(id, bytes: bytes))
         case .closed:
             if let state = connections.removeValue(forKey: id), !state.hasEnded {
                 handleFailedOpen(connection, dialed: state.dialed)

@@ -56,6 +56,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     private var timer = DeadlineTimer()
     private var clockTimer: RepeatedTask?
+    private lazy var warnings: CapabilityWarnings = .init(logger: setup.logger)
     /// The wall clock offset last reported to the node.
     private var wallOffset = Duration.zero
     private var nextShortageNotice = Instant(nanoseconds: .min)
@@ -118,6 +119,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         self.socket = socket
         self.multicast = multicast
         core.observeMessages(with: messages)
+        warnings.start(messages.watchdog)
         jobs.start()
         backgroundJobs.start()
         socket?.open { [weak self] datagrams in
@@ -197,6 +199,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .topicEvent(let event, let owner):
             if event.kind == .lagged { relays[owner]?.lagged(UInt64(event.count)) }
             events.emit(NodeEvent(event))
+        case .event(.capability(OversizedMessage.source, let refused as OversizedMessage)):
+            warnings.log(refused, now: now)
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay.receive(event) } else { events.emit(.capability(name, event)) }
         case .event(let event):
@@ -288,6 +292,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         multicast?.close()
         timer.cancel()
         clockTimer?.cancel()
+        warnings.stop()
         deliver(.stop)
         flush()
         for state in connections.values { outgoing.disconnect(state.handler, .quitting) }

@@ -31,6 +31,9 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
     private struct State: Sendable {
         var queue: RelayQueue<Message>
         var reader: CheckedContinuation<Event?, Never>?
+        /// The task that has last read an event, and its last `send`.
+        var readingTask: Int?
+        var waitingReader: AsyncStream<Never>.Continuation?
         var driver: NodeDriver?
         var isFinished = false
     }
@@ -51,11 +54,30 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
 
     // MARK: To the node
 
-    /// Sends a message to one peer, and returns once the node has accepted it. It is dropped if the peer has left.
-    public func send(_ message: Message, to peer: Peer) async { await submit(.send(message, to: peer.connection)) }
+    /// Sends a message to one peer, and returns once the peer takes more, or has left, or the task is cancelled.
+    ///
+    /// The task that reads the events waits only while there are none, so that a slow peer can't delay the others. Send large amounts
+    /// from another task: a peer that falls 24 MiB behind is disconnected.
+    public func send(_ message: Message, to peer: Peer) async { await send(message, to: peer.connection) }
 
-    /// Sends a message to all peers that share the capability.
-    public func broadcast(_ message: Message) async { await submit(.broadcast(message)) }
+    /// Sends a message to all peers that share the capability, and waits like `send` until the fastest one takes more.
+    public func broadcast(_ message: Message) async { await send(message, to: nil) }
+
+    private func send(_ message: Message, to connection: ConnectionID?) async {
+        // Unlike a continuation, a stream also ends when the task is cancelled.
+        let resumed = AsyncStream<Never>.makeStream()
+        let task = Self.currentTask
+        let mayWait = state.withLock { state in
+            guard state.readingTask == task else { return true }
+            state.waitingReader = resumed.continuation
+            return state.queue.isEmpty
+        }
+        let resume: ReplyTo<Void>? = mayWait ? ReplyTo { resumed.continuation.finish() } : nil
+        guard await submit(.sendAndWait(message, to: connection, resume)), mayWait else { return }
+        for await _ in resumed.stream {}
+    }
+
+    private static var currentTask: Int? { withUnsafeCurrentTask { $0?.hashValue } }
 
     /// Reports an offence to the peer book, which may disconnect the peer.
     public func report(_ offence: Offence, by peer: Peer) async {
@@ -86,10 +108,12 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
         await submit(.judge(message.id, verdict))
     }
 
-    private func submit(_ command: RelayCommand<Message>) async {
-        guard let driver = state.withLock({ $0.driver }) else { return }
+    /// Returns whether the node has handled the command.
+    @discardableResult
+    private func submit(_ command: RelayCommand<Message>) async -> Bool {
+        guard let driver = state.withLock({ $0.driver }) else { return false }
         let name = relay.descriptor.name
-        try? await driver.home.submit { driver.handle(.command(name, command)) }.get()
+        return (try? await driver.home.submit { driver.handle(.command(name, command)) }.get()) != nil
     }
 
     // MARK: From the node
@@ -106,9 +130,11 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
     }
 
     private func next() async -> Event? {
-        await withTaskCancellationHandler {
+        let task = Self.currentTask
+        return await withTaskCancellationHandler {
             await withCheckedContinuation { reader in
                 let event: Event?? = state.withLock { state in
+                    state.readingTask = task
                     if let event = state.queue.popFirst() { return .some(event) }
                     if state.isFinished || Task.isCancelled { return .some(nil) }
                     precondition(state.reader == nil, "one task at a time reads an AsyncCapability")
@@ -131,6 +157,7 @@ public final class AsyncCapability<Message: CapabilityMessage>: AsyncSequence, S
             state.reader = nil
             return (reader, next)
         }
+        state.withLock { $0.waitingReader.take() }?.finish()
         if let (reader, event) = waiting { reader.resume(returning: event) }
     }
 }

@@ -7,6 +7,7 @@ import StarlingPrimitives
 /// It is `@unchecked Sendable`: its mutable state is confined to the home loop.
 final class MessageMonitor: MessageObserver, @unchecked Sendable {
     let traces: MessageTraces
+    let watchdog: CallWatchdog = .init()
 
     /// The position of each capability's first message type in `totals`, and then their number.
     private let offsets: [Int]
@@ -47,6 +48,8 @@ final class MessageMonitor: MessageObserver, @unchecked Sendable {
         totals[position].receivedBytes &+= UInt64(payload.count)
         if traces.isActive, let peer = peers[connection] { traces.record(.received(payload), at: position, peer: peer) }
     }
+
+    func calling(_ host: CapabilityName?) { watchdog.calling(host) }
 
     func finishedHandling() { finish(at: NIODeadline.now().uptimeNanoseconds) }
 

@@ -66,6 +66,9 @@ package enum Topics2Message: CapabilityMessage, Hashable {
 
     package var uploadClass: UploadClass { kind == .publish || kind == .part ? .relay : .control }
 
+    /// Unsubscribe must not overtake the parts of a message, which the peer would then discard.
+    package var endedStreams: [UInt64] { if case .unsubscribe(let number, _) = self { [number] } else { [] } }
+
     /// The credit that the message takes.
     var cost: Int {
         switch self {

@@ -36,7 +36,7 @@ struct BlockDownloaderTests {
         #expect(bench.downloader.progress == nil && bench.downloader.deadline == nil)
     }
 
-    @Test("the sync peer is chosen at random among peers that are ahead, not by the highest claim")
+    @Test("the first peer is chosen at random among peers that are ahead, not by the highest claim")
     func syncPeerIsRandom() {
         let falseHead = PeerHead(hash: Hash32(filledWith: 9), number: 1_000)
         var followed: [Peer: Int] = [:]
@@ -57,79 +57,59 @@ struct BlockDownloaderTests {
     private var known: PeerHead { PeerHead(hash: Self.chain.blocks[100].hash, number: 100) }
     private var now: Instant { Instant(unixSeconds: 1_000_000) }
 
-    @Test("switches peers when headers are late, and penalizes only at the timeout")
-    func patience() throws {
+    @Test("another peer gets a session of its own if nothing is imported; the first is penalized only at its timeout")
+    func rival() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         #expect(bench.join(a, at: 110) == ["find"])
         #expect(bench.work() == ["headers 69+192 #1"])
-        // The only peer gets the full timeout.
-        #expect(bench.wait(.milliseconds(4_999)) == [])
-        #expect(bench.wait(.milliseconds(1)).first?.contains("requestTimeout") == true)
-
-        let joined = try Bench(Self.chain, upTo: 100)
-        _ = joined.join(a, at: 110)
-        _ = joined.work()
-        #expect(joined.wait(.milliseconds(1_500)) == [])
-        #expect(joined.join(b, at: 110) == ["find"], "an alternative peer has only now connected")
-
-        let other = try Bench(Self.chain, upTo: 100)
-        _ = other.join(a, at: 110)
-        _ = other.work()
-        _ = other.join(b, at: 110)
-        #expect(other.wait(.milliseconds(1_499)) == [])
-        #expect(other.wait(.milliseconds(1)) == ["find"])
-        #expect(other.downloader.followedPeer == b)
-        #expect(other.work() == ["headers 69+192 #2"])
-        // The late response is ignored without a penalty.
-        #expect(other.answer(Self.chain.blocks[69...110]) == [])
-        #expect(other.answer(Self.chain.blocks[69...110]) == ["decode 42 headers"])
+        #expect(bench.join(b, at: 110) == [])
+        #expect(bench.wait(.milliseconds(1_499)) == [])
+        #expect(bench.wait(.milliseconds(1)) == ["find"])
+        #expect(bench.work() == ["headers 99+10 #2"])
+        bench.requests.removeFirst()
+        _ = bench.answer()
+        #expect(bench.work() == ["headers 109+8 #2", "bodies 8 #2"])
+        bench.requests.removeFirst()
+        _ = bench.answer()
+        #expect(bench.work() == ["import 101...108"])
+        _ = bench.imported()
+        #expect(bench.downloader.followedPeer == b)
+        #expect(bench.wait(.milliseconds(3_499)) == [])
+        #expect(bench.wait(.milliseconds(1)) == ["report requestTimeout #1"])
     }
 
-    @Test("a peer with failures gets more time, unless another peer has fewer")
-    func patienceWithFailures() throws {
-        for isOtherFresh in [false, true] {
-            let bench = try Bench(Self.chain, upTo: 100)
-            // Each peer times out once, while it is the only candidate.
-            for peer in isOtherFresh ? [a] : [b, a] {
-                #expect(bench.join(peer, at: 110) == ["find"])
-                _ = bench.work()
-                #expect(bench.wait(.seconds(5)).first?.contains("requestTimeout") == true)
-                if peer == b { _ = bench.announce(b, 0) }
-            }
-            bench.requests = []
-            #expect(bench.wait(.seconds(5)) == ["find"])
-            #expect(bench.downloader.followedPeer == a)
-            #expect(bench.work() == ["headers 69+192 #1"])
-            if isOtherFresh { _ = bench.join(b, at: 110) } else { _ = bench.announce(b, 110) }
-            _ = bench.wait(.milliseconds(1_499))
-            #expect(bench.downloader.followedPeer == a)
-            _ = bench.wait(.milliseconds(1))
-            #expect(bench.downloader.followedPeer == (isOtherFresh ? b : a))
-            _ = bench.wait(.milliseconds(1_500))
-            #expect(bench.downloader.followedPeer == b)
-        }
+    @Test("a rival with the same headers asks for no more, and its bodies aren't requested twice")
+    func agreeingRival() throws {
+        let bench = try Bench(Self.chain, upTo: 100)
+        _ = bench.join(a, at: 110)
+        _ = bench.work()
+        _ = bench.answer(Self.chain.blocks[69...110])
+        #expect(bench.work() == ["bodies 10 #1"])
+        _ = bench.join(b, at: 120)
+        #expect(bench.wait(.milliseconds(1_500)) == ["find"])
+        #expect(bench.work() == ["headers 99+10 #2"])
+        bench.requests.swapAt(0, 1)
+        _ = bench.answer()
+        #expect(bench.work() == [])
+        _ = bench.answer()
+        #expect(bench.work() == ["import 101...110"])
+        #expect(bench.imported() == ["find"], "the rest of the second peer's chain")
+        #expect(bench.downloader.held.blocks == 0)
     }
 
-    @Test("switches peers after four seconds if nobody delivers the first body")
-    func stalls() throws {
-        for isThereAnother in [false, true] {
-            let bench = try Bench(Self.chain, upTo: 100)
-            _ = bench.join(a, at: 110)
-            _ = bench.work()
-            _ = bench.answer(Self.chain.blocks[69...110])
-            #expect(bench.work() == ["bodies 10 #1"])
-            _ = bench.join(b, at: isThereAnother ? 120 : 100)
-            let asked = bench.wait(.seconds(2))
-            #expect(asked == (isThereAnother ? ["bodies 1 #2"] : []))
-            if isThereAnother {
-                // It has none of them, as with forged headers.
-                #expect(bench.bodies([], id: bench.requests[1].id, from: b) == [])
-            }
-            #expect(bench.wait(.milliseconds(1_999)) == [])
-            #expect(bench.wait(.milliseconds(1)) == (isThereAnother ? ["find"] : []))
-            #expect(bench.downloader.followedPeer == (isThereAnother ? b : a))
-            if isThereAnother { #expect(bench.work() == ["headers 69+192 #2"]) }
-        }
+    @Test("a peer that lacks the bodies of the leading session gets its own at once")
+    func contradictingRival() throws {
+        let bench = try Bench(Self.chain, upTo: 100)
+        _ = bench.join(a, at: 140)
+        _ = bench.work()
+        _ = bench.answer(Self.chain.branch(after: 100, length: 40, salt: 3).blocks[69...140])
+        _ = bench.work()
+        #expect(bench.join(b, at: 140) == ["bodies 16 #2"])
+        bench.requests = bench.requests.suffix(1)
+        #expect(bench.answer() == ["find"])
+        _ = bench.work()
+        _ = bench.answer()
+        #expect(bench.work() == ["headers 109+8 #2", "bodies 8 #2"])
     }
 
     @Test(
@@ -170,8 +150,10 @@ struct BlockDownloaderTests {
 
     @Test("requests the first body from another peer after two seconds, and uses the earlier response")
     func bodiesPatience() throws {
+        var limits = DownloadLimits.standard
+        limits.rivalDelay = .seconds(60)
         for isLate in [false, true] {
-            let bench = try Bench(Self.chain, upTo: 100)
+            let bench = try Bench(Self.chain, upTo: 100, limits: limits)
             _ = bench.join(a, at: 110)
             _ = bench.work()
             _ = bench.answer(Self.chain.blocks[69...110])
@@ -280,11 +262,11 @@ struct BlockDownloaderTests {
         #expect(bench.work() == [])
         #expect(bench.answer() == ["decode 32 bodies", "bodies 64 #1"])
         #expect(bench.work() == [])
-        // #1 hasn't answered its last request either, so both start again with the smallest one.
-        _ = bench.answer()
-        #expect(
-            bench.wait(.seconds(8))
-                == ["report requestTimeout #2", "report requestTimeout #1", "bodies 1 #1", "bodies 1 #2"])
+        // Its requests can't grow any further, so it gets several.
+        #expect(bench.answer() == ["decode 64 bodies", "bodies 128 #1", "bodies 128 #1", "bodies 16 #1"])
+        // It doesn't answer those either, so both start again with the smallest one.
+        let timeouts = ["report requestTimeout #2"] + Array(repeating: "report requestTimeout #1", count: 3)
+        #expect(bench.wait(.seconds(8)) == timeouts + ["bodies 1 #2"])
         // A late response is used; an unsolicited one is penalized.
         let late = Array(Self.chain.blocks[17...32])
         #expect(bench.bodies(late, id: silent.id, from: b) == ["decode 16 bodies"])
@@ -384,7 +366,7 @@ struct BlockDownloaderTests {
         _ = bench.answer(Self.chain.blocks[69...120])
         _ = bench.work()
         _ = bench.answer(Self.chain.blocks[101...(100 + count)])
-        #expect(bench.work() == ["import 101...\(100 + count)"])
+        #expect(bench.work().last == "import 101...\(100 + count)")
         _ = bench.imported()
         #expect((bench.downloader.progress != nil) == (count == 8))
     }
@@ -458,5 +440,5 @@ struct BlockDownloaderTests {
 }
 
 extension BlockDownloader {
-    var followedPeer: Peer? { session?.syncPeer }
+    var followedPeer: Peer? { lead.flatMap { sessions[$0]?.peer } }
 }

@@ -31,7 +31,7 @@ struct DownloadNetworkTests {
         let time = try network.run()
         try expectSynced(network, to: Self.chain)
         #expect(network.offences == [])
-        #expect(network.peers.values.allSatisfy { $0.bodiesServed > 100 })
+        #expect(network.peers.values.allSatisfy { $0.bodiesServed >= 16 })
         // Every body once: those of 1600 blocks, as every fifth is empty.
         #expect(network.peers.values.reduce(0) { $0 + $1.bodiesServed } == 1600)
         // The importer takes two seconds for them, one millisecond each.
@@ -279,6 +279,30 @@ struct DownloadNetworkTests {
         #expect(network.downloader.followedPeer == .numbered(2))
         try network.run()
         try expectSynced(network, to: Self.chain)
+    }
+
+    @Test func bodiesFromADistantPeerArePipelined() throws {
+        var network = try TestNetwork(local: Self.chain, upTo: 0)
+        network.importTime = .zero
+        network.join(try TestPeer(1, chain: Self.chain, latency: .milliseconds(200)))
+        // One request at a time would take 16 round trips.
+        #expect(try network.run() < .milliseconds(200) * 11)
+        try expectSynced(network, to: Self.chain)
+    }
+
+    @Test func manyHonestPeersSendLittleTwice() throws {
+        var network = try TestNetwork(local: Self.chain, upTo: 0)
+        let peer = try TestPeer(1, chain: Self.chain)
+        for id in 1...20 as ClosedRange<UInt64> {
+            var copy = peer
+            copy.peer = .numbered(id)
+            copy.latency = .milliseconds(400 + 30 * (id * 7 % 20))
+            network.join(copy)
+        }
+        try network.run()
+        try expectSynced(network, to: Self.chain)
+        #expect(network.peers.values.reduce(0) { $0 + $1.bodiesServed } <= 1_600 * 11 / 10)
+        #expect(network.peers.values.reduce(0) { $0 + $1.headersServed } <= 2_000 * 3 / 2)
     }
 
     @Test func aFirstBodyThatNobodyOffersDoesNotLiftTheMemoryLimit() throws {

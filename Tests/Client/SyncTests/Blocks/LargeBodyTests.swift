@@ -19,11 +19,16 @@ import Testing
         return bench
     }
 
-    /// Lets a second pass, in which these peers have sent a part of a large message.
-    private func second(_ bench: Bench, arriving: [UInt64]) -> [String] {
-        let transfers = arriving.map { (Peer.numbered($0).connection, bench.now) }
-        bench.downloader.scheduler.transfersProgressed(Dictionary(uniqueKeysWithValues: transfers))
-        return bench.wait(.seconds(1))
+    /// Lets a second pass, in which these peers have sent parts of large messages, at this rate together.
+    private func second(_ bench: Bench, arriving: [UInt64], rate: Int = 40_000) -> [String] {
+        (1...4).flatMap { _ in
+            let actions = bench.wait(.milliseconds(250))
+            let arrival = Arrival(bytes: rate / 4 / arriving.count, duration: .milliseconds(250), isPartial: true)
+            for peer in arriving {
+                bench.downloader.scheduler.link.record(arrival, from: Peer.numbered(peer).connection, now: bench.now)
+            }
+            return actions
+        }
     }
 
     @Test func anArrivingResponseIsAwaitedForMinutes() throws {
@@ -34,33 +39,21 @@ import Testing
         #expect(bench.work() == ["import 1...8"])
     }
 
-    @Test func anArrivingResponseIsCopiedOneBodyAtATime() throws {
+    @Test(arguments: [(40_000, [8, 8]), (2_000, [2, 2])])
+    func anArrivingResponseIsCopiedLateOnlyIfTheLinkIsFull(rate: Int, seconds: [Int]) throws {
         let bench = try fetching()
         _ = bench.join(.numbered(3), at: 8)
+        var arriving: [UInt64] = [1]
         var copies: [Int] = []
-        for number in 1...300 {
-            var actions = second(bench, arriving: number <= 16 ? [1] : [1, 2, 3])
-            while !bench.tasks.isEmpty { actions += bench.work() }
-            // Headers arrive at once.
-            if let index = bench.requests.firstIndex(where: { $0.message.messageID == .getBlockHeaders }) {
-                bench.requests.swapAt(0, index)
-                actions += bench.answer() + bench.work()
+        for number in 1...60 {
+            for action in second(bench, arriving: arriving, rate: rate) where action.hasPrefix("bodies") {
+                #expect(action.hasPrefix("bodies 1 "))
+                copies.append(number)
+                arriving.append(UInt64(arriving.count + 1))
             }
-            #expect(actions.allSatisfy { !$0.hasPrefix("bodies") || $0.hasPrefix("bodies 1 ") })
-            copies += actions.filter { $0.hasPrefix("bodies") }.map { _ in number }
         }
-        #expect(copies.prefix(2) == [16, 256])
-    }
-
-    @Test func aPeerThatWasFarSlowerThanAnotherGetsNoTimeForItsTransfer() throws {
-        let bench = try fetching()
-        _ = bench.leave(.numbered(2))
-        for _ in 1...15 { _ = second(bench, arriving: [1]) }
-        _ = bench.answer(bench.chain.blocks[1...4] + bench.chain.blocks[6...7])
-        _ = bench.work()
-        #expect(bench.join(.numbered(2), at: 8) == [])
-        #expect(second(bench, arriving: [1]) == [])
-        #expect(second(bench, arriving: [1]) == ["bodies 1 #2"])
+        #expect(copies == seconds)
+        #expect(Set(bench.downloader.scheduler.pending.filter(\.isCopy).flatMap(\.blocks)).count == 2)
     }
 
     @Test func aPeerThatOwesALateResponseIsListedAsPaused() throws {
@@ -69,13 +62,13 @@ import Testing
             bench.downloader.scheduler.downloads(of: .numbered(1), now: bench.now).compactMap(\.pause)
         }
         #expect(pauses() == [])
-        try #require(bench.wait(.seconds(2)) == ["bodies 1 #2"])
+        try #require(bench.wait(.seconds(2)).contains("bodies 1 #2"))
         #expect(pauses() == ["late response"])
     }
 
     @Test func aBodyThatIsBeingCheckedIsNotRequestedAgain() throws {
         var limits = DownloadLimits.standard
-        limits.stallPatience = .seconds(60)
+        limits.rivalDelay = .seconds(60)
         let bench = try fetching(limits: limits)
         try #require(bench.wait(.seconds(2)) == ["bodies 1 #2"])
         bench.now = bench.now + .milliseconds(1_900)
@@ -87,26 +80,14 @@ import Testing
 
     @Test func bodiesOutliveTheirSession() throws {
         let bench = try fetching()
-        _ = bench.wait(.seconds(4))
-        try #require(bench.downloader.followedPeer == .numbered(2))
+        _ = bench.leave(.numbered(2))
+        _ = bench.answer(bench.chain.blocks[2...4] + bench.chain.blocks[6...8])
         _ = bench.work()
-        try #require(bench.answer() == ["decode 7 bodies"])
+        _ = bench.leave(.numbered(1))
+        bench.requests = []
+        #expect(bench.join(.numbered(3), at: 8) == ["find"])
         _ = bench.work()
-        // The second peer's bodies never arrive, but its headers do.
-        bench.requests.removeFirst(bench.requests.count - 1)
         _ = bench.answer()
-        #expect(bench.work() == ["import 1...8"])
-    }
-
-    @Test func onlyAPeerThatWasAskedForTheBodyPostponesTheFallbackAndNotForLong() throws {
-        for (sender, seconds) in [(3, 4), (2, 20)] as [(UInt64, Int)] {
-            let bench = try fetching()
-            _ = bench.join(.numbered(3), at: 0)
-            let switchedAt = (1...60).first { _ in
-                _ = second(bench, arriving: [sender])
-                return bench.downloader.followedPeer == .numbered(2)
-            }
-            #expect(switchedAt == seconds)
-        }
+        #expect(bench.work() == ["bodies 1 #3"])
     }
 }

@@ -40,6 +40,32 @@ struct SlowStatePeerTests {
         #expect(network.offences.isEmpty, "\(network.offences)")
     }
 
+    @Test(
+        "no peer takes over an earlier pivot's node requests, which it would answer with other nodes", arguments: 1...4)
+    func silentAfterMove(seed: UInt64) throws {
+        let mark = Mark()
+        var source = try StateSource(seed: seed)
+        var network = StateNetwork(seed: seed, server: source.chain, peers: 1)
+        network.tamper = { peer, message, _ in
+            guard case .response(.trieNodes, _, _) = message, mark.peer == nil else { return message }
+            mark.peer = peer
+            return nil
+        }
+        try network.follow(source.pivots[0])
+        for _ in 0..<20 { #expect(try network.step()) }
+        try source.grow()
+        try network.follow(source.pivots[1])
+        // A step without events would advance the clock to the request's timeout.
+        while !network.isAsked(for: .getTrieNodes) { try #require(try network.step() && network.finished == nil) }
+        var newcomer = Peer.numbered(9)
+        newcomer.version = 1
+        try source.grow()
+        try network.follow(source.pivots[2])
+        network.downloader.peerJoined(newcomer, now: network.now)
+        try source.check(try network.finish(), in: network.chain)
+        #expect(mark.peer != nil && network.offences.isEmpty, "\(network.offences)")
+    }
+
     @Test("drops an earlier pivot's node requests after a timeout or a response of the wrong kind")
     func lateAfterMove() throws {
         for isWrong in [false, true] {

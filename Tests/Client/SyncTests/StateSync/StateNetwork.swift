@@ -85,6 +85,14 @@ struct StateNetwork {
         downloader.follow(pivot, now: now)
     }
 
+    /// Whether the downloader's next actions include a request of this kind.
+    func isAsked(for id: SnapMessageID) -> Bool {
+        var copy = downloader
+        return copy.takeActions().contains {
+            if case .send(.request(_, let request), _) = $0 { request.id == id } else { false }
+        }
+    }
+
     /// Performs the downloader's actions, and delivers one event. Returns false if it is stuck with an incomplete
     /// state.
     mutating func step() throws -> Bool {

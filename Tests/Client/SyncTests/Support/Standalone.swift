@@ -26,6 +26,12 @@ extension Standalone<BlockDownloader> {
 
     mutating func takeActions() -> [DownloadAction] { downloader.takeActions() }
 
+    /// Records that these bytes of a large message have arrived in the last second.
+    mutating func arriving(_ bytes: Int, from peer: Peer, now: Instant) {
+        scheduler.link.record(
+            Arrival(bytes: bytes, duration: .seconds(1), isPartial: true), from: peer.connection, now: now)
+    }
+
     mutating func poll(_ peer: Peer) { downloader.poll(peer) }
 
     mutating func earliestChanged(of peer: Peer, to number: UInt64) { downloader.earliestChanged(of: peer, to: number) }

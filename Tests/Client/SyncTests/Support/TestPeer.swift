@@ -34,13 +34,14 @@ enum Misbehaviour: Hashable, Sendable {
 
 /// A peer of the node under test: a chain of its own, served by the real server.
 struct TestPeer: Sendable {
-    let peer: Peer
+    var peer: Peer
     var chain: TestChain
     let store: ChainStore
     var misbehaviour: Misbehaviour
     var latency: Duration
     var answered = 0
     var bodiesServed = 0
+    var headersServed = 0
 
     init(_ id: UInt64, chain: TestChain, misbehaviour: Misbehaviour = .none, latency: Duration = .milliseconds(50))
         throws
@@ -79,7 +80,7 @@ struct TestPeer: Sendable {
             bodiesServed += answer.count
             return .blockBodies(requestID: id, answer)
         case .blockHeaders(let id, let headers):
-
+            headersServed += headers.count
             return .blockHeaders(requestID: id, corrupted(headers))
         default: return honest
         }

@@ -8,6 +8,8 @@ import StarlingStorage
 struct StateCheck: Sendable {
     enum Verdict: Sendable {
         case valid
+        /// The response is valid, but below `StateRequest.leastBytes`.
+        case short
         /// The peer lacks the state, or all requested items. This isn't penalized, because peers keep only recent
         /// states. It includes a proof without entries, which go-ethereum sends if it imports a block while it reads the range.
         case absent
@@ -70,7 +72,13 @@ struct StateCheck: Sendable {
             case .codes(let hashes): try checkCodes(hashes, &reader)
             case .nodes(let nodes): try checkNodes(nodes, &reader)
             }
-            if verdict == .valid { counts.since = since }
+            guard verdict == .valid else { return }
+            guard isTruncated, payloadBytes < request.leastBytes else { return counts.since = since }
+            let bytes = payloadBytes
+            self = whole
+            verdict = .short
+            isTruncated = true
+            payloadBytes = bytes
         } catch {
             if case .failed(let error) = error { throw error }
             self = whole

@@ -11,8 +11,8 @@ extension StateDownloader: Downloader {
         guard let pivot, checking < Self.maxChecking else { return false }
         let isHealing = if case .comparing = phase { true } else { false }
         let bytes = offer.size << 10
-        var job = jobs.open(for: offer.peer, pending: scheduler.pending)
-        if job == nil {
+        var job = jobs.open(for: offer, pending: scheduler.pending)
+        if job == nil, offer.isFor(nil) {
             if !isHealing { parts.refreshLargeStorage(to: pivot.root) }
             let content = parts.take(bytes: bytes, withNodes: offer.peer.hasTrieNodes && !hasTooManyChanges)
             job = content.map { jobs.add($0, at: pivot) }
@@ -33,6 +33,8 @@ extension StateDownloader: Downloader {
         jobs.dropObsolete(parts)
     }
 
+    mutating func claim(_ request: DownloadRequest) { jobs.claim(request) }
+
     mutating func report(_ offence: Offence, by peer: Peer) { outbox.append(.report(offence, by: peer)) }
 
     mutating func handle(
@@ -46,11 +48,18 @@ extension StateDownloader: Downloader {
         // A short response says nothing about a longer one.
         if items.count >= content.bytes / 2 { scheduler.resize(after: request, count: request.size) }
         let count = jobs.add((items, request))
-        if count == 0 { scheduler.finish(request, .surplus) } else if count == 1 { check((items, request)) }
+        if count == 0 {
+            scheduler.finish(request, .surplus)
+        } else if count == 1 {
+            check((items, request), now, scheduler)
+        }
     }
 
-    private mutating func check(_ response: StateJobs.Response) {
-        guard case .state(let content, _) = response.request.content else { return }
+    private mutating func check(_ response: StateJobs.Response, _ now: Instant, _ scheduler: DownloadScheduler) {
+        guard case .state(var content, _) = response.request.content else { return }
+        // The first valid response ends the job, so a short one must not void a long one that is on its way.
+        let expected = scheduler.dependableCopies(of: response.request, now: now).map(\.size).max() ?? 0
+        content.leastBytes = (expected << 10) / 4
         checking += 1
         let since = self.since ?? content.pivot.block
         self.since = since
@@ -59,7 +68,9 @@ extension StateDownloader: Downloader {
     }
 
     /// Records the result of a check, and returns whether it has ended its job. Otherwise the job stays open.
-    mutating func endJob(with result: StateCheck, _ request: DownloadRequest, _ scheduler: inout DownloadScheduler)
+    mutating func endJob(
+        with result: StateCheck, _ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler
+    )
         -> Bool
     {
         switch result.verdict {
@@ -71,6 +82,7 @@ extension StateDownloader: Downloader {
             }
             for other in jobs.end(with: request) { scheduler.finish(other, .surplus) }
             return true
+        case .short: scheduler.finish(request, .delivered(bytes: result.payloadBytes, share: result.share))
         // The peer doesn't have this state yet, or has pruned it. That says nothing about a newer pivot.
         case .absent: if result.request.pivot == pivot { scheduler.finish(request, .failed(.empty)) }
         case .invalid:
@@ -79,7 +91,8 @@ extension StateDownloader: Downloader {
             report(.invalidResponse.detailed(rule, in: message, of: "snap"), by: request.peer)
             scheduler.finish(request, .failed(.invalid))
         }
-        if let next = jobs.dropResponse(to: request) { check(next) }
+        if let next = jobs.dropResponse(to: request) { check(next, now, scheduler) }
+        for other in scheduler.pending.reversed() where other.overlaps(request) { claim(other) }
         jobs.dropObsolete(parts)
         return false
     }

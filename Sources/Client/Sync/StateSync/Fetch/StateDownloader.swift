@@ -202,7 +202,7 @@ package struct StateDownloader: Sendable {
         case .checked(let check, let request):
             checking -= 1
             if case .failed = phase { break }
-            checked(check, request, &scheduler)
+            checked(check, request, now, &scheduler)
         case .loaded: checking -= 1
         case .scanned(let scan):
             steps.advance()
@@ -239,11 +239,12 @@ package struct StateDownloader: Sendable {
         proceed(now, &scheduler)
     }
 
-    private mutating func checked(_ check: StateCheck, _ request: DownloadRequest, _ scheduler: inout DownloadScheduler)
-    {
+    private mutating func checked(
+        _ check: StateCheck, _ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         // Peers may have served nothing for the first pivot.
         defer { if checking == 0 { since = progress?.since } }
-        guard endJob(with: check, request, &scheduler) else { return }
+        guard endJob(with: check, request, now, &scheduler) else { return }
         steps.record(check)
         if let progress { self.progress = progress + check.counts }
         if case .accounts(let range) = check.request.content { accountCoverage += range.share }
@@ -269,7 +270,7 @@ package struct StateDownloader: Sendable {
         (progress, since, healing) = (nil, nil, HealingStrategy())
         jobs.removeAll()
         steps.hasHealed = false
-        scheduler.setIdle(.state)
+        scheduler.setIdle(.state, now: lastUpdate)
     }
 
     private mutating func add(_ missing: [MissingPart]) {
@@ -291,7 +292,7 @@ package struct StateDownloader: Sendable {
         if isRequesting, !parts.isEmpty || !jobs.isEmpty {
             assign(.state, now, &scheduler)
         } else {
-            scheduler.setIdle(.state)
+            scheduler.setIdle(.state, now: now)
         }
         guard isDrained, let progress else { return }
         switch phase {

@@ -15,6 +15,8 @@ package struct StateInquiry: Sendable {
         /// Run the check on a worker thread, then call `checked`.
         case check(Check)
         case report(Offence, by: Peer)
+        /// The node's own state can't be read, with the reason.
+        case failed(String)
     }
 
     /// A check of a response.
@@ -27,15 +29,15 @@ package struct StateInquiry: Sendable {
             var check = StateCheck(items, content, since: content.pivot.block, chain)
             do throws(StateError) {
                 try check.run()
-                return Result(verdict: check.verdict, pivot: content.pivot, request: request)
+                return Result(verdict: .success(check.verdict), pivot: content.pivot, request: request)
             } catch {
-                return Result(verdict: .absent, pivot: content.pivot, request: request)
+                return Result(verdict: .failure(error), pivot: content.pivot, request: request)
             }
         }
     }
 
     package struct Result: Sendable {
-        let verdict: StateCheck.Verdict
+        let verdict: Swift.Result<StateCheck.Verdict, StateError>
         let pivot: StatePivot
         let request: DownloadRequest
     }
@@ -83,24 +85,33 @@ package struct StateInquiry: Sendable {
     }
 
     mutating func checked(_ result: Result, now: Instant, _ scheduler: inout DownloadScheduler) {
-        if result.verdict == .valid {
+        switch result.verdict {
+        case .success(.valid), .success(.short):
             if result.pivot == pivot { isOffered = true }
             scheduler.finish(result.request, .delivered(bytes: 0, share: 1))
-        } else {
-            reject(result.request, as: result.verdict == .invalid ? .invalidResponse : nil, now, &scheduler)
+        case .success(.absent): reject(result.request, as: nil, now, &scheduler)
+        case .success(.invalid): reject(result.request, as: .invalidResponse, now, &scheduler)
+        // No peer is at fault, and another response would fail too. The request keeps the work until the next pivot.
+        case .failure(let error):
+            scheduler.finish(result.request, .surplus)
+            outbox.append(.failed("a peer's state can't be checked: \(error)"))
         }
         proceed(now, &scheduler)
     }
 
     mutating func proceed(_ now: Instant, _ scheduler: inout DownloadScheduler) {
         releaseEnded(.stateProof, now, &scheduler)
-        if pivot == nil || isOffered { scheduler.setIdle(.stateProof) } else { assign(.stateProof, now, &scheduler) }
+        if pivot == nil || isOffered {
+            scheduler.setIdle(.stateProof, now: now)
+        } else {
+            assign(.stateProof, now, &scheduler)
+        }
     }
 }
 
 extension StateInquiry: Downloader {
     mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
-        guard let pivot, holder == nil else { return false }
+        guard let pivot, offer.isFor(holder) else { return false }
         let request = StateRequest(content: .accounts(.all), pivot: pivot, isHealing: false, bytes: 1_024)
         guard let message = request.message else { return false }
         let id = scheduler.ask(offer, for: .state(request, job: 0), now: now)
@@ -111,6 +122,10 @@ extension StateInquiry: Downloader {
 
     mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         if holder == request.id { holder = nil }
+    }
+
+    mutating func claim(_ request: DownloadRequest) {
+        if holder == nil, case .state(let content, _) = request.content, content.pivot == pivot { holder = request.id }
     }
 
     mutating func report(_ offence: Offence, by peer: Peer) { outbox.append(.report(offence, by: peer)) }

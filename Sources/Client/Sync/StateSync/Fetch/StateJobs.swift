@@ -13,8 +13,6 @@ struct StateJobs: Sendable {
         fileprivate var holder: UInt64?
         /// The responses to check, in order. The check of the first is running.
         fileprivate var responses: [Response] = []
-
-        fileprivate var isOpen: Bool { holder == nil && responses.isEmpty }
     }
 
     /// Oldest first.
@@ -29,11 +27,12 @@ struct StateJobs: Sendable {
         return jobs[jobs.count - 1]
     }
 
-    /// The oldest open job that a peer can serve, and isn't asked for already.
-    func open(for peer: Peer, pending: [DownloadRequest]) -> Job? {
+    /// The oldest job that a peer can serve and may take, and isn't asked for already.
+    func open(for offer: DownloadOffer, pending: [DownloadRequest]) -> Job? {
         jobs.first { job in
-            job.isOpen && (peer.hasTrieNodes || !job.content.isNodes)
-                && !pending.contains { $0.peer.connection == peer.connection && $0.job == job.id }
+            job.responses.isEmpty && offer.isFor(job.holder)
+                && (offer.peer.hasTrieNodes || !job.content.isNodes)
+                && !pending.contains { $0.peer == offer.peer && $0.job == job.id }
         }
     }
 
@@ -43,6 +42,10 @@ struct StateJobs: Sendable {
 
     mutating func release(_ request: DownloadRequest) {
         if let index = jobs.firstIndex(where: { $0.holder == request.id }) { jobs[index].holder = nil }
+    }
+
+    mutating func claim(_ request: DownloadRequest) {
+        if let index = index(of: request), jobs[index].holder == nil { jobs[index].holder = request.id }
     }
 
     /// Queues a response, and returns how many its job has now; 0 if the job has ended.
@@ -65,9 +68,10 @@ struct StateJobs: Sendable {
         return jobs[index].responses.first
     }
 
-    /// Drops the open jobs for the trie nodes of other states. Nodes are requested by path, so the pivot's would differ.
+    /// Drops the jobs for the trie nodes of other states, unless a response is being checked. Nodes are requested by path, so a
+    /// peer that took such a job over would send those of the pivot.
     mutating func dropObsolete(_ parts: StateParts) {
-        jobs.removeAll { $0.isOpen && $0.content.isNodes && !parts.isComparingTries(of: $0.pivot) }
+        jobs.removeAll { $0.responses.isEmpty && $0.content.isNodes && !parts.isComparingTries(of: $0.pivot) }
     }
 
     mutating func removeAll() { jobs = [] }

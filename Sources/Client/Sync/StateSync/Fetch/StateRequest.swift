@@ -29,6 +29,8 @@ struct StateRequest: Sendable {
     let bytes: Int
     /// Whether to split the accounts that the response leaves, so that two peers can share them.
     var splitsRest: Bool = false
+    /// The size below which a truncated response isn't used.
+    var leastBytes: Int = 0
 
     /// The offence of a response of this kind and size; nil if it can be checked.
     func offence(in response: SnapMessageID, bytes: Int) -> Offence? {
