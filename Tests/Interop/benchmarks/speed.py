@@ -9,6 +9,8 @@ A ratio above 1 means that this starling is ahead. The run ends with an error if
 import itertools
 import json
 import operator
+import os
+import random
 import statistics
 import subprocess
 import sys
@@ -36,7 +38,7 @@ RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
 CHART = ROOT / "docs/images/propagation.svg"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
 ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "gossip", "import", "cluster"]
-ROWS += ["busy", "growth", "large", "heavy", "traces", "validator", "propagation"]
+ROWS += ["busy", "growth", "large", "heavy", "traces", "validator", "propagation", "drawn", "distant-sync"]
 
 
 @dataclass(frozen=True)
@@ -64,6 +66,7 @@ class Comparison:
         self.titles, self.sizes, self.rows, self.floor = list(self.contenders), sizes, rows, floor
         self.rounds = range(sizes.turns + 1)
         self.network: propagation.Benchmark | None = None
+        self.unsaved: list[Figure] = []
 
     def count(self, usual: int) -> int:
         return round(usual * self.sizes.share)
@@ -73,6 +76,7 @@ class Comparison:
         groups += [(["rpc"], self.rpc), (["gossip"], self.gossip), (["import"], self.imports), (["cluster"], self.cluster)]
         groups += [(["busy"], self.busy), (["growth"], self.growth), (["traces"], self.traces)]
         groups += [(["large", "heavy"], self.large_state), (["validator"], self.validator), (["propagation"], self.propagation)]
+        groups += [(["drawn"], self.drawn), (["distant-sync"], self.distant_sync)]
         for names, rows in groups:
             if set(names) & set(self.rows):
                 yield from rows()
@@ -312,6 +316,25 @@ class Comparison:
         self.network = propagation.Benchmark(list(self.contenders.values()), sizes.network_nodes, sizes.turns, 3 * sizes.share)
         yield from self.network.figures()
 
+    def drawn(self) -> Iterator[Figure]:
+        """Propagation with sizes, degrees and graphs that differ in each run. They aren't saved."""
+        sizes, seed = self.sizes, int(os.environ.get("TEST_STARLING_SEED") or random.getrandbits(32))
+        progress(f"drawing cases with TEST_STARLING_SEED={seed}")
+        cases = propagation.drawn_cases(seed, 6)
+        network = propagation.Benchmark(list(self.contenders.values()), sizes.network_nodes, 2, 3 * sizes.share, cases)
+        self.unsaved = list(network.transaction_figures())
+        yield from self.unsaved
+
+    def distant_sync(self) -> Iterator[Figure]:
+        blocks, ours = self.count(10_000), self.contenders[OURS]
+        with ours.node(ours.database(History(blocks, blocks, transfers=1))) as server:
+            figure = Figure("sync", "a block of one transfer, from a peer 200 ms away", least_ratio=2)
+
+            def turn(title: str, _: int) -> Turn:
+                return Turn(self.contenders[title].sync_seconds(server, 0.1) / blocks)
+
+            yield in_turns(figure, self.titles, self.rounds[1:4], turn)
+
     def cluster(self) -> Iterator[Figure]:
         """All that the nodes do while the load lasts counts, blocks and the load's questions too."""
         titles = [title for title in self.titles if title != GETH]
@@ -351,11 +374,11 @@ def main() -> None:
             stack.enter_context(contender)
         comparison = Comparison(contenders, QUICK if options.quick else FULL, options.rows, options.floor)
         figures = list(comparison.run())
-    print(table(figures, comparison.titles + ([propagation.SHORTEST] if comparison.network else []), GETH))
+    print(table(figures, comparison.titles + ([propagation.SHORTEST] if any(one.group == "propagation" for one in figures) else []), GETH))
     if options.json:
         write(options.json, figures, OURS, GETH)
     if options.save:
-        write(RESULTS, figures, OURS, GETH, keep=True)
+        write(RESULTS, [one for one in figures if one not in comparison.unsaved], OURS, GETH, keep=True)
         if comparison.network:
             comparison.network.draw(CHART)
         subprocess.run([sys.executable, ROOT / "Tools/Benchmarks/page.py"], check=True)

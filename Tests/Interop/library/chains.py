@@ -176,17 +176,18 @@ class History:
 
     blocks: int
     full: int = 0
+    transfers: int = TRANSFERS
 
     @property
     def name(self) -> str:
-        return f"history-{self.blocks}-{self.full}"
+        return f"history-{self.blocks}-{self.full}-{self.transfers}"
 
     def write(self, path: Path) -> None:
         builder = Builder()
         with open(path, "wb") as file:
             for number in range(1, self.blocks + 1):
                 if number > self.blocks - self.full:
-                    file.write(builder.block(tuple(builder.transfer() for _ in range(TRANSFERS))))
+                    file.write(builder.block(tuple(builder.transfer() for _ in range(self.transfers))))
                 else:
                     file.write(builder.block(() if number % LOG_INTERVAL else (builder.log(),)))
 

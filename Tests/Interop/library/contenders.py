@@ -13,6 +13,7 @@ from pathlib import Path
 
 from beacon import ZERO, Engine
 from chains import CHAIN_ID, Chain, genesis
+from delayed_links import Graph, relayed
 from nodes import Network, Node, Stopwatch, settle, wait_for
 
 # Both have these options. With them, neither drops a transaction that a measurement sends.
@@ -47,6 +48,14 @@ def keep(node: Node, folder: Path) -> None:
     node.stop(600)
     assert node.process.returncode == 0, f"{node.name} hasn't stopped cleanly"
     shutil.copytree(node.folder, folder)
+
+
+def has_state(node: Node, head: dict) -> bool:
+    """Whether a block is the node's head, and the node has its state."""
+    try:
+        return node.block()["hash"] == head["hash"] and bool(node.call("eth_getBalance", head["miner"], head["number"]))
+    except RuntimeError:
+        return False
 
 
 class Contender(Network):
@@ -117,17 +126,25 @@ class Contender(Network):
             node.stop()
             shutil.rmtree(node.folder)
 
+    def sync_seconds(self, server: Node, delay: float) -> float:
+        """The time of a full sync from one server, over a link with this delay in each direction."""
+        head = server.block()
+        mode = ["--syncmode", "full"] if self.is_geth else ["--sync", "full", "--http.api", "admin,eth,net"]
+        with self.node(None, *mode) as node, relayed(Graph(2, {(0, 1): delay}), [0, server.port]) as (ports, _):
+            node.call("admin_addPeer", f"{server.enode.partition('@')[0]}@127.0.0.1:{ports[0, 1]}")
+            wait_for(node.peers, f"{node.name} has a peer", 30, 0.05)
+            # The peer is listed before its Status has arrived.
+            time.sleep(10 * delay)
+            start = time.monotonic()
+            choice = {"headBlockHash": head["hash"], "safeBlockHash": ZERO, "finalizedBlockHash": ZERO}
+            Engine(node.engine, node.secret).call("engine_forkchoiceUpdatedV2", choice, None)
+            wait_for(lambda: has_state(node, head), f"{node.name} has executed the chain", 120, 0.1)
+            return time.monotonic() - start
+
     @contextmanager
     def fetched(self, server: Node) -> Iterator[tuple[Node, float]]:
         """A new node that has snap-synced to the server's head, and the CPU time of that sync."""
         head = server.block()
-
-        def has_state() -> bool:
-            try:
-                return node.block()["hash"] == head["hash"] and node.call("eth_getBalance", head["miner"], head["number"])
-            except RuntimeError:
-                return False
-
         with self.node(None, *(["--syncmode", "snap"] if self.is_geth else ["--staticnodes", server.enode])) as node:
             if self.is_geth:
                 node.call("admin_addPeer", server.enode)
@@ -137,6 +154,6 @@ class Contender(Network):
             assert node.height == 0, f"{node.name} has synced before the measurement"
             choice = {"headBlockHash": head["hash"], "safeBlockHash": ZERO, "finalizedBlockHash": ZERO}
             Engine(node.engine, node.secret).call("engine_forkchoiceUpdatedV2", choice, None)
-            wait_for(has_state, f"{node.name} has the state", 1800)
+            wait_for(lambda: has_state(node, head), f"{node.name} has the state", 1800)
             settle(node)
             yield node, watch.cpu(node)

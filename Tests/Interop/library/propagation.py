@@ -39,6 +39,10 @@ class Case:
     # The most bytes, as a multiple of go-ethereum's.
     most_bytes: float | None = None
     is_mixed: bool = False
+    # The most time to all nodes for 95 of 100 items, as a multiple of the shortest paths.
+    most_tail: float | None = None
+    # The seed of the graph; by default the degree.
+    graph: int | None = None
 
 
 CASES = [
@@ -49,6 +53,16 @@ CASES = [
     Case("a small transaction, twenty peers, 50 TPS", degree=20, rate=50),
     Case("a small transaction, half go-ethereum", is_mixed=True),
 ]
+
+
+def drawn_cases(seed: int, count: int) -> list[Case]:
+    """Returns cases with random sizes, degrees and graphs."""
+    dice = random.Random(seed)
+    shapes = [(round(100 * 40 ** dice.random()), dice.randint(3, 12), dice.getrandbits(32)) for _ in range(count)]
+    return [
+        Case(f"{size} bytes, {degree} peers", degree, size, rate=8, most=2, most_bytes=1.3, most_tail=3, graph=graph)
+        for size, degree, graph in sorted((max(size, PLAIN_BYTES), degree, graph) for size, degree, graph in shapes)
+    ]
 
 
 @dataclass
@@ -80,10 +94,10 @@ def connected(nodes: list[Node], graph: Graph, settles: bool = True) -> Iterator
 
 
 class Benchmark:
-    def __init__(self, contenders: list[Contender], nodes: int, turns: int, seconds: float) -> None:
+    def __init__(self, contenders: list[Contender], nodes: int, turns: int, seconds: float, cases: list[Case] = CASES) -> None:
         self.contenders, self.size, self.turns, self.seconds = contenders, nodes, turns, seconds
         self.geth = next((one.title for one in contenders if one.is_geth), None)
-        self.cases = [case for case in CASES if case.degree < nodes and (self.geth or not case.is_mixed)]
+        self.cases = [case for case in cases if case.degree < nodes and (self.geth or not case.is_mixed)]
         self.spreads: dict[str, dict[str, Spread]] = {}
         # Each transaction has its own sender, because no block takes it out of the pools.
         self.senders = itertools.count()
@@ -141,7 +155,7 @@ class Benchmark:
         return submitted
 
     def measure(self, case: Case, networks: dict[str, list[Node]]) -> dict[str, Spread]:
-        graph, dice = Graph.random(self.size, case.degree, case.degree), random.Random(case.name)
+        graph, dice = Graph.random(self.size, case.degree, case.graph or case.degree), random.Random(case.name)
         spreads = {title: Spread() for title in [*networks, SHORTEST]}
         with ExitStack() as stack:
             sent = {title: stack.enter_context(connected(nodes, graph)) for title, nodes in networks.items()}
@@ -153,7 +167,7 @@ class Benchmark:
                 spreads[SHORTEST].times += [sorted(graph.shortest(index)) for _, index, _ in load if number]
         return spreads
 
-    def figures(self) -> Iterator[Figure]:
+    def transaction_figures(self) -> Iterator[Figure]:
         ours = self.contenders[0].title
         with ExitStack() as stack:
             networks = {one.title: [self.start(one, stack, self.genesis) for _ in range(self.size)] for one in self.contenders}
@@ -166,6 +180,9 @@ class Benchmark:
                     spreads = self.measure(case, networks)
                 self.spreads[case.name] = spreads
                 yield from self.rows(case, spreads)
+
+    def figures(self) -> Iterator[Figure]:
+        yield from self.transaction_figures()
         yield from self.blocks(Case("a Clique block of pooled transactions", rate=20, most=2), 1)
         yield from self.blocks(Case("a final QBFT block of pooled transactions", rate=20, most=2), 4)
         yield from self.topic(Case("a topic message", most=2))
@@ -223,10 +240,11 @@ class Benchmark:
         yield from self.rows(case, spreads)
 
     def rows(self, case: Case, spreads: dict[str, Spread]) -> Iterator[Figure]:
-        most = case.most and case.most * statistics.median(spreads[SHORTEST].to_share(1))
+        shortest = statistics.median(spreads[SHORTEST].to_share(1))
+        most, most_tail = (factor and factor * shortest for factor in (case.most, case.most_tail))
         half = Figure("propagation", f"{case.name}, to half of the nodes", least_ratio=1)
         whole = Figure("propagation", f"{case.name}, to all nodes", least_ratio=1, most=most)
-        tail = Figure("propagation", f"{case.name}, to all nodes, 95th percentile", least_ratio=1)
+        tail = Figure("propagation", f"{case.name}, to all nodes, 95th percentile", least_ratio=1, most=most_tail)
         sent = Figure("propagation", f"{case.name}, bytes per node", least_ratio=case.most_bytes and 1 / case.most_bytes, is_bytes=True)
         for title, spread in spreads.items():
             half.turns[title] = spread.to_share(0.5)
