@@ -12,6 +12,7 @@ struct SidecarSessionTests {
         case .attach(let number): "attach \(number)"
         case .detach(let number): "detach \(number)"
         case .send(let message, let peer): "send \(message.id) \(message.payload) to \(peer)"
+        case .sendAndWait(let message, let peer, _): "send \(message.id) to \(String(describing: peer)) and wait"
         case .broadcast(let message): "broadcast \(message.id) \(message.payload)"
         case .report(let offence, let peer): "report \(offence) by \(peer)"
         case .credit(let merit, let peer): "credit \(merit) to \(peer)"

@@ -72,7 +72,9 @@ struct AsyncBackpressureTests {
         async let other = start(2, dialing: sender, delay: .zero)
         for _ in 0..<40 { await toy.send(message, to: peer) }
         #expect(await nextPeer() != nil)
-        #expect(try await sender.snapshot.status.peerCount == 2, "the sends have returned before the stalled peer was disconnected")
+        #expect(
+            try await sender.snapshot.status.peerCount == 2,
+            "the sends have returned before the stalled peer was disconnected")
         for service in [sender, stalled, try await other] { await service.stop() }
     }
 }
