@@ -155,6 +155,86 @@ struct RecordDownloaderTests {
         }
     }
 
+    /// Runs all tasks, and returns the requests that were sent and the offences.
+    private func step(_ downloader: inout Standalone<RecordDownloader>, _ records: Records, now: Instant) -> (
+        requests: [(message: EthMessage, peer: Peer)], offences: [Offence]
+    ) {
+        var requests: [(message: EthMessage, peer: Peer)] = []
+        var offences: [Offence] = []
+        while case let actions = downloader.takeActions(), !actions.isEmpty {
+            for action in actions {
+                switch action {
+                case .send(let message, let peer): requests.append((message, peer))
+                case .run(let task): downloader.taskCompleted(task.run(on: records.bare), now: now)
+                case .report(let offence, _): offences.append(offence)
+                default: break
+                }
+            }
+        }
+        return (requests, offences)
+    }
+
+    /// Answers a request for receipts with at most this many blocks.
+    private func answer(
+        _ request: (message: EthMessage, peer: Peer), _ downloader: inout Standalone<RecordDownloader>,
+        _ records: Records, limit: Int = .max, now: Instant
+    ) throws {
+        guard case .receipts(let id, var list)? = ChainServer(records.full).answer(to: request.message, version: .eth71)
+        else { throw CancellationError() }
+        if list.count > limit {
+            list = EncodedReceipts(Array(repeating: records.receipts[0], count: limit), form: .withoutBloom)
+        }
+        downloader.received(.receipts(list), requestID: id, from: request.peer, now: now)
+    }
+
+    @Test("partial receipts are continued although the peer got other work during their check")
+    func partsBesideOtherWork() throws {
+        let records = try Records([(1...5).map { receipt($0, bytes: 3 << 20) }] + (1...40).map { [receipt($0)] })
+        var downloader = Standalone(records: .receipts)
+        downloader.peerJoined(peer(1), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 41), now: now)
+        let first = try #require(step(&downloader, records, now: now).requests.first)
+        try answer(first, &downloader, records, now: now + .seconds(2))
+        var requests = step(&downloader, records, now: now + .seconds(2)).requests
+        #expect(requests.count == 2, "new work, and the continuation")
+        try answer(try #require(requests.popLast()), &downloader, records, now: now + .seconds(4))
+        let hash = try #require(try records.bare.canonicalHash(1))
+        _ = step(&downloader, records, now: now + .seconds(4))
+        #expect(try records.bare.receipts(hash) == records.receipts[0])
+    }
+
+    @Test("silent peers that fill the limit of requests don't keep new work from the fastest peer")
+    func fastestPeerHasRoom() throws {
+        let records = try Records((1...1_000).map { _ in [receipt(1)] })
+        var downloader = Standalone(records: .receipts)
+        downloader.peerJoined(peer(1), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 1_000), now: now)
+        var request = try #require(step(&downloader, records, now: now).requests.first)
+        for number: UInt64 in 2...20 { downloader.peerJoined(peer(number), now: now) }
+        var most = 0
+        for turn in 1...8 {
+            let time = now + .milliseconds(10 * turn)
+            try answer(request, &downloader, records, limit: 8, now: time)
+            request = try #require(step(&downloader, records, now: time).requests.first { $0.peer == peer(1) })
+            most = max(most, downloader.scheduler.pendingCount(of: .receipts))
+        }
+        #expect(most > 16)
+    }
+
+    @Test("pipelined requests that time out together are one offence")
+    func oneStall() throws {
+        let records = try Records((1...200).map { _ in [receipt(1)] })
+        var downloader = Standalone(records: .receipts)
+        downloader.peerJoined(peer(1), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 200), now: now)
+        let first = try #require(step(&downloader, records, now: now).requests.first)
+        try answer(first, &downloader, records, limit: 8, now: now + .milliseconds(10))
+        #expect(step(&downloader, records, now: now + .milliseconds(10)).requests.count == 4)
+        downloader.deadlineReached(now: now + .seconds(11))
+        #expect(step(&downloader, records, now: now + .seconds(11)).offences == [.requestTimeout])
+        #expect(downloader.scheduler.peers[peer(1).connection]?[.receipts].failures == 1)
+    }
+
     @Test("penalizes invalid records and oversized partial receipts, and retries with other peers")
     func liars() throws {
         for isCut in [false, true] {

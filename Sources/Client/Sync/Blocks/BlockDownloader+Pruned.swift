@@ -2,21 +2,19 @@ import StarlingBlocks
 import StarlingDevP2P
 package import StarlingSansIO
 
+/// The handling of pruned bodies since the last complete download.
+struct BodyPruning: Sendable {
+    /// The block at which a session ended because no peer offered its body.
+    var block: UInt64?
+    var isSkipping: Bool = false
+
+    func block(among peers: some Collection<PeerClaim>) -> UInt64? {
+        block.flatMap { $0 < peers.oldestOffered(for: $0) && peers.contains { !$0.isHeadKnown } ? $0 : nil }
+    }
+}
+
 // Blocks whose bodies all peers have pruned. If the planner allows it, they join the chain as verified headers.
 extension BlockDownloader {
-    /// The handling of pruned bodies since the last complete download.
-    struct Pruning: Sendable {
-        /// The block at which a session ended because no peer offered its body.
-        var block: UInt64?
-        var isSkipping: Bool = false
-        /// Headers to import, with the id for `importCompleted`.
-        var ready: (headers: [Header], id: UInt64)?
-
-        func block(among peers: some Collection<PeerClaim>) -> UInt64? {
-            block.flatMap { $0 < peers.oldestOffered(for: $0) && peers.contains { !$0.isHeadKnown } ? $0 : nil }
-        }
-    }
-
     /// The next block of a better chain, if all peers have pruned its body.
     package var prunedBlock: UInt64? { pruning.block(among: peers.values) }
 
@@ -40,7 +38,8 @@ extension BlockDownloader {
         let id: UInt64 = nextID()
         let blocks = headers.map { BlockID(number: $0.number, hash: $0.hash) }
         importing = RunningImport(id: id, source: source, session: session, blocks: blocks, bytes: 0, startedAt: now)
-        (pruning.block, pruning.ready) = (nil, (headers, id))
+        pruning.block = nil
+        outbox.append(.importHeaders(headers, id: id))
         return true
     }
 }

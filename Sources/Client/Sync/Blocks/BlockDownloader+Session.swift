@@ -91,6 +91,8 @@ extension BlockDownloader {
                 $0.kind == .blocks && ($0.peer == session.peer || isHelping($0.peer, id))
             })
         {
+            // Pruned blocks need no body, only their turn to be imported.
+            guard !pruning.isSkipping || importing == nil else { return }
             // No peer has the body, not even the one that sent the header. It may have pruned old ones.
             if scheduler.peers[id]?[.blocks].pause?.reason == .empty {
                 outbox.append(.report(.uselessResponse, by: session.peer))
@@ -103,7 +105,7 @@ extension BlockDownloader {
     /// Ends a session after importing all blocks whose headers the peer has sent.
     private mutating func succeed(_ session: DownloadSession, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         let id = session.peer.connection
-        if id == lead { pruning = Pruning() }
+        if id == lead { pruning = BodyPruning() }
         if let claim = peers[id], claim.notBefore <= now {
             peers[id]?.failures = 0
             peers[id]?.emptySessions = 0

@@ -56,7 +56,7 @@ package struct BlockDownloader: Sendable {
     var nextRivalAt: Instant = .init(nanoseconds: .min)
     var tasks: [UInt64: DownloadTaskContext] = [:]
     var importing: RunningImport?
-    var pruning: Pruning = Pruning()
+    var pruning: BodyPruning = .init()
     var lastID: UInt64 = 0
     var outbox = Outbox<DownloadAction>()
 

@@ -10,6 +10,8 @@ package enum DownloadAction: Sendable {
     case run(DownloadTask)
     /// Import blocks on a worker thread, then call `importCompleted`. The bodies match their headers.
     case importBlocks([Block], id: UInt64)
+    /// Import the headers of blocks whose bodies all peers have pruned, then call `importCompleted`.
+    case importHeaders([Header], id: UInt64)
     case report(Offence, by: Peer)
     /// A peer has sent a useful response, with this latency.
     case credit(Merit, to: Peer, bytes: Int, latency: Duration)

@@ -6,7 +6,6 @@ extension Downloads {
         var actions = outbox.drain()
         actions += headers.takeActions().map(DownloadsAction.init)
         actions += blocks.takeActions().compactMap(DownloadsAction.init)
-        if let (list, id) = blocks.pruning.ready.take() { actions.append(.importHeaders(list, id: id)) }
         for action in state.takeActions() {
             if case .fetchLists(let blocks) = action { records[.accessLists].fetch(blocks, now: now, &scheduler) }
             if let action = DownloadsAction(action) { actions.append(action) }

@@ -49,6 +49,7 @@ package struct Downloads: Sendable {
     package var deadline: Instant? {
         var earliest = Instant?.earliest(scheduler.deadline, blocks.deadline, headers.deadline)
         earliest = .earliest(earliest, state.deadline, downgradeDeadline)
+        earliest = .earliest(earliest, inquiry.resumesAt)
         for index in records.indices { earliest = .earliest(earliest, records[index].resumesAt) }
         return earliest
     }

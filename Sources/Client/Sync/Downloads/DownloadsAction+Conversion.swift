@@ -34,6 +34,7 @@ extension DownloadsAction {
         case .send(let message, let peer): self = .send(message, to: peer)
         case .run(let task): self = .run(DownloadJob(name: "check a download") { .blocks(task.run(on: $0)) })
         case .importBlocks(let blocks, let id): self = .importBlocks(blocks, id: id)
+        case .importHeaders(let headers, let id): self = .importHeaders(headers, id: id)
         case .report(let offence, let peer): self = .report(offence.detailed(in: "BlockHeaders"), by: peer)
         case .credit(let merit, let peer, let bytes, let latency):
             self = .credit(merit, to: peer, bytes: bytes, latency: latency)

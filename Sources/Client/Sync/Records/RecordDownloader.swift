@@ -183,9 +183,8 @@ package struct RecordDownloader: Sendable {
         let share = Double(max(1, stored.count)) / Double(content.blocks.count)
         scheduler.finish(request, .delivered(bytes: checked.byteCount, share: share))
         outbox.append(.credit(.usefulResponse, to: request.peer, bytes: checked.byteCount, latency: request.latency))
-        // Only the same peer can continue partial receipts.
-        guard let partial = checked.partial, hasRoom(scheduler),
-            let offer = scheduler.offer(lane, of: request.peer.connection),
+        // Only the same peer can continue partial receipts. The continuation takes the place of its request, whatever else is pending.
+        guard let partial = checked.partial, let offer = scheduler.peers[request.peer.connection]?.offer(lane),
             (urgent + missing).contains(where: { $0.block == partial.block })
         else { return }
         let id = send(Request(blocks: [partial.block], partial: partial, sentAt: now), offer, &scheduler)
@@ -215,9 +214,12 @@ package struct RecordDownloader: Sendable {
         return top >= wanted.first ? .lookDown(wanted.first...top) : nil
     }
 
-    /// Whether memory allows another request. A response has about 2 MB, so those that are being checked count too.
-    private func hasRoom(_ scheduler: DownloadScheduler, isTakeover: Bool = false) -> Bool {
-        checking + (isTakeover ? 0 : scheduler.pendingCount(of: lane)) < scheduler.lanes[lane.rawValue].policy.maxCount
+    /// Whether memory allows another request. A response has about 2 MB, so those that are being checked count too. Other peers'
+    /// requests don't count against a takeover or the fastest peer.
+    private func hasRoom(for offer: DownloadOffer, _ now: Instant, _ scheduler: DownloadScheduler) -> Bool {
+        let isExempt = !offer.takes.isEmpty || scheduler.isFastest(offer, now: now)
+        return checking + (isExempt ? 0 : scheduler.pendingCount(of: lane))
+            < scheduler.lanes[lane.rawValue].policy.maxCount
     }
 
     private mutating func update(_ change: (inout Missing) -> Void) {
@@ -245,7 +247,7 @@ package struct RecordDownloader: Sendable {
 
 extension RecordDownloader: Downloader {
     mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
-        guard hasRoom(scheduler, isTakeover: !offer.takes.isEmpty) else { return false }
+        guard hasRoom(for: offer, now, scheduler) else { return false }
         func choose(_ list: Deque<Missing>, upTo last: UInt64) -> [Int] {
             let open = list.indices.lazy.filter { list[$0].request == nil || offer.isFor(list[$0].request) }
             let chosen = Array(

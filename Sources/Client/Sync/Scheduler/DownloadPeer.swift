@@ -40,6 +40,15 @@ struct DownloadPeer: Sendable {
         }
     }
 
+    /// Its offer for a kind of request, however many are pending; nil if it can't serve that kind.
+    func offer(_ kind: DownloadKind) -> DownloadOffer? {
+        session(for: kind).map { peer, usesSnap in
+            DownloadOffer(
+                kind: kind, peer: peer, usesSnap: usesSnap, size: self[kind].size.count, earliest: earliest,
+                latest: latest, seniority: seniority)
+        }
+    }
+
     /// Whether its response to a request is worth waiting for, although another peer has answered a copy: it is proven, about as
     /// fast and not overdue, or it is an older connection that hasn't had its chance yet.
     func willAnswer(_ request: DownloadRequest, after copy: DownloadRequest, of other: DownloadPeer, now: Instant)

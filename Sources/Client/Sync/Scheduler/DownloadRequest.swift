@@ -36,7 +36,7 @@ struct DownloadRequest: Sendable {
     var timeoutAt: Instant
     /// Whether its downloader was told of its timeout, before the response came.
     var hasTimedOut: Bool = false
-    /// How long the response took; zero before it.
+    /// The time until its response or its timeout; zero before that.
     var latency: Duration = .zero
 
     var sentAt: Instant { response.sentAt }

@@ -13,12 +13,8 @@ extension DownloadScheduler {
 
     /// Returns a peer's offer, even during its pause; nil if it can't take another request of this kind.
     func offer(_ kind: DownloadKind, of connection: ConnectionID) -> DownloadOffer? {
-        guard let record = peers[connection], record[kind].hasRoom(lanes[kind.rawValue].policy),
-            let (peer, usesSnap) = record.session(for: kind)
-        else { return nil }
-        return DownloadOffer(
-            kind: kind, peer: peer, usesSnap: usesSnap, size: record[kind].size.count, earliest: record.earliest,
-            latest: record.latest, seniority: record.seniority)
+        guard let record = peers[connection], record[kind].hasRoom(lanes[kind.rawValue].policy) else { return nil }
+        return record.offer(kind)
     }
 
     /// The peers that can take a request now: first the one that is likely to deliver it soonest.

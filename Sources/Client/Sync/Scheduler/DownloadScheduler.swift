@@ -22,7 +22,8 @@ package struct DownloadScheduler: Sendable {
     /// A request that has ended without a response. Its downloader has yet to reopen its work.
     struct Ended: Sendable {
         let request: DownloadRequest
-        let isTimeout: Bool
+        /// Whether it has timed out. Of the requests that were pending together, only the first one counts.
+        let isOffence: Bool
     }
 
     /// How long a response may keep arriving before its request times out.
@@ -81,7 +82,7 @@ package struct DownloadScheduler: Sendable {
     /// Removes a peer that has disconnected, and ends its requests.
     mutating func remove(_ peer: Peer) {
         guard peers.removeValue(forKey: peer.connection) != nil else { return }
-        ended += pending.filter { $0.peer.connection == peer.connection }.map { Ended(request: $0, isTimeout: false) }
+        ended += pending.filter { $0.peer.connection == peer.connection }.map { Ended(request: $0, isOffence: false) }
         pending.removeAll { $0.peer.connection == peer.connection }
     }
 
@@ -200,8 +201,11 @@ package struct DownloadScheduler: Sendable {
             var request = end(at: index, now)
             let connection = request.peer.connection
             let owesMore = owesResponse(connection)
+            ended.append(
+                Ended(request: request, isOffence: peers[connection]?[request.kind].hasFailed(during: request) == false)
+            )
+            request.latency = now - request.sentAt
             finish(request, .failed(.timeout))
-            ended.append(Ended(request: request, isTimeout: true))
             request.hasTimedOut = true
             peers[connection]?.responses?.timedOut(owesMore: owesMore, now)
             peers[connection]?.remember(request)

@@ -57,7 +57,7 @@ extension Downloader {
     /// Reopens the work of requests that have timed out, or whose peers have left.
     mutating func releaseEnded(_ kind: DownloadKind, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         while let ended = scheduler.nextEnded(of: kind, now: now) {
-            if ended.isTimeout { report(.requestTimeout, by: ended.request.peer) }
+            if ended.isOffence { report(.requestTimeout, by: ended.request.peer) }
             reopen(ended.request, now, &scheduler)
         }
     }

@@ -31,6 +31,7 @@ struct PeerPerformance: Sendable {
     private var idleSince: Instant?
     /// The number of failures since its last useful response.
     private(set) var failures: Int = 0
+    private var failedAt: Instant = .init(nanoseconds: .min)
     private(set) var pause: (until: Instant, reason: DownloadFailure)?
     /// It doubles with each response that comes after its timeout: the peer is slow, not gone.
     private(set) var timeoutFactor: Int = 1
@@ -109,6 +110,9 @@ struct PeerPerformance: Sendable {
         failures >= 4 || requestTime >= scale(Self.failingTime)
     }
 
+    /// Whether it has failed since this request was sent. Pipelined requests fail together, which counts once.
+    func hasFailed(during request: DownloadRequest) -> Bool { failures > 0 && request.sentAt < failedAt }
+
     mutating func asked(now: Instant) {
         if pendingCount == 0 { waitingSince = now }
         pendingCount += 1
@@ -128,7 +132,7 @@ struct PeerPerformance: Sendable {
     mutating func record(_ outcome: DownloadOutcome, of request: DownloadRequest, _ policy: DownloadPolicy) {
         latency = request.latency
         // Working earns it half of the time to wait for others.
-        restorePatience(request.latency / (2 * (pendingCount + 1)))
+        if case .failed(.timeout) = outcome {} else { restorePatience(request.latency / (2 * (pendingCount + 1))) }
         switch outcome {
         case .delivered(let count, let share):
             bytes += Double(count)
@@ -138,6 +142,8 @@ struct PeerPerformance: Sendable {
             if pause?.reason != .invalid || !isPaused(now: request.sentAt) { resume() }
         case .surplus: measure(request.latency)
         case .failed(let reason):
+            guard reason == .invalid || !hasFailed(during: request) else { return }
+            failedAt = request.sentAt + request.latency
             if reason == .timeout {
                 size.timedOut()
                 latency = request.timeout

@@ -120,7 +120,7 @@ final class Bench {
             case .run(let task): tasks.append(task)
             case .importBlocks(let blocks, let id): imports.append((id, blocks))
             case .credit(let merit, let peer, let bytes, let latency): credits.append((merit, peer, bytes, latency))
-            case .report, .started, .progress, .finished: break
+            case .importHeaders, .report, .started, .progress, .finished: break
             }
         }
         return actions.filter { if case .credit = $0 { false } else { true } }.map(describe)

@@ -120,7 +120,7 @@ struct TestNetwork {
             case .run(let task): after(.milliseconds(2), .task(task.run(on: store)))
             case .importBlocks(let blocks, let id): after(importTime * blocks.count, .imported(id, blocks))
             case .report(let offence, let peer): offences.append("\(offence) \(peer.connection)")
-            case .credit, .started, .progress, .finished: break
+            case .importHeaders, .credit, .started, .progress, .finished: break
             }
         }
         peakBlocks = max(peakBlocks, downloader.held.blocks)
@@ -199,6 +199,7 @@ func describe(_ action: DownloadAction) -> String {
         case .bodies(let list, _): return "decode \(list.count) bodies"
         }
     case .importBlocks(let blocks, _): return "import \(blocks.first?.number ?? 0)...\(blocks.last?.number ?? 0)"
+    case .importHeaders(let headers, _): return "import \(headers.count) headers"
     case .report(let offence, let peer): return "report \(offence) \(peer.connection)"
     case .credit(let merit, let peer, _, _): return "credit \(merit) \(peer.connection)"
     case .started(let target): return "started \(target)"

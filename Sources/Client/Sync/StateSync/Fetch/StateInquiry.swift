@@ -42,12 +42,16 @@ package struct StateInquiry: Sendable {
         let request: DownloadRequest
     }
 
+    private static let diskPause: Duration = .seconds(30)
+
     /// The block whose state is asked for; nil if none is.
     private(set) var pivot: StatePivot?
     /// Whether a peer has proved that it has this state.
     private(set) var isOffered = false
     /// The ID of the request that is awaited or being checked.
     private var holder: UInt64?
+    /// When to resume after a disk error.
+    private(set) var resumesAt: Instant?
     private var outbox = Outbox<Action>()
 
     /// Removes and returns the actions since the last call, in order.
@@ -91,9 +95,11 @@ package struct StateInquiry: Sendable {
             scheduler.finish(result.request, .delivered(bytes: 0, share: 1))
         case .success(.absent): reject(result.request, as: nil, now, &scheduler)
         case .success(.invalid): reject(result.request, as: .invalidResponse, now, &scheduler)
-        // No peer is at fault, and another response would fail too. The request keeps the work until the next pivot.
+        // No peer is at fault.
         case .failure(let error):
             scheduler.finish(result.request, .surplus)
+            reopen(result.request, now, &scheduler)
+            resumesAt = now + Self.diskPause
             outbox.append(.failed("a peer's state can't be checked: \(error)"))
         }
         proceed(now, &scheduler)
@@ -101,7 +107,8 @@ package struct StateInquiry: Sendable {
 
     mutating func proceed(_ now: Instant, _ scheduler: inout DownloadScheduler) {
         releaseEnded(.stateProof, now, &scheduler)
-        if pivot == nil || isOffered {
+        if resumesAt ?? .distantFuture <= now { resumesAt = nil }
+        if pivot == nil || isOffered || resumesAt != nil {
             scheduler.setIdle(.stateProof, now: now)
         } else {
             assign(.stateProof, now, &scheduler)
