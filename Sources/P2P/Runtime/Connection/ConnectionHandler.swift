@@ -60,6 +60,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     /// The socket of a dial, until the handler is added to it.
     private var dialing: (any Channel)?
     private var timer = DeadlineTimer()
+    private var pacer: SocketPacer?
     private(set) var isAborted = false
     private(set) var flow = Flow()
     /// Nil until the socket is open.
@@ -136,6 +137,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         dialing = nil
         guard channel.isActive else { throw ChannelError.ioOnClosedChannel }
         channel.keepLittleUnsent()
+        pacer = SocketPacer(channel)
         try channel.pipeline.syncOperations.addHandler(self)
         if let context { channelActive(context: context) }
     }
@@ -297,6 +299,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         while connection?.status.hasBytes == true, !flow.isLinkFull, let context, context.channel.isWritable {
             writeBatch(context)
             outputProgressed()
+            if !context.channel.isWritable { pacer?.backlogBegan() }
         }
     }
 
@@ -341,6 +344,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         guard stage != .closed else { return }
         stage = .closed
         timer.cancel()
+        pacer = nil
         while connection?.hasEvents == true { deliverBatch() }
         connection = nil
         dialing = nil
