@@ -60,7 +60,7 @@ def drawn_cases(seed: int, count: int) -> list[Case]:
     dice = random.Random(seed)
     shapes = [(round(100 * 40 ** dice.random()), dice.randint(3, 12), dice.getrandbits(32)) for _ in range(count)]
     return [
-        Case(f"{size} bytes, {degree} peers", degree, size, rate=8, most=2, most_bytes=1.3, most_tail=3, graph=graph)
+        Case(f"{size} bytes, {degree} peers", degree, size, rate=3, most=2, most_bytes=1.3, most_tail=3, graph=graph)
         for size, degree, graph in sorted((max(size, PLAIN_BYTES), degree, graph) for size, degree, graph in shapes)
     ]
 
