@@ -170,6 +170,18 @@ def genesis() -> str:
     return json.dumps({"config": config, "coinbase": "0x" + COINBASE.hex(), "extraData": "0x", "alloc": alloc} | header)
 
 
+def sealed_genesis(base: dict, validators: list[bytes]) -> dict:
+    """Clique for one validator, and QBFT for several."""
+    config = {name: value for name, value in base["config"].items() if name.endswith("Block") or name == "chainId"}
+    sealed = base | {"config": config, "difficulty": "0x1", "coinbase": "0x" + bytes(20).hex()}
+    if len(validators) == 1:
+        config["clique"] = {"period": 1, "epoch": 30_000}
+        return sealed | {"extraData": "0x" + (bytes(32) + validators[0] + bytes(65)).hex()}
+    config["qbft"] = {"blockperiodseconds": 1, "requesttimeoutseconds": 4}
+    extra = encode([bytes(32), sorted(validators), [], 0, []])
+    return sealed | {"extraData": "0x" + extra.hex(), "mixHash": "0x" + b"ctical byzantine fault tolerance".hex()}
+
+
 @dataclass(frozen=True)
 class History:
     """A long chain with logs. Its last `full` blocks have transfers in place of them."""

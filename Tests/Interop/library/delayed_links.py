@@ -57,8 +57,8 @@ class Graph:
         return times
 
 
-def relay(listeners: dict[socket.socket, tuple[int, float]], counter: multiprocessing.Value) -> None:
-    """Forwards each listener's connections to its port, after its delay."""
+def relay(listeners: dict[socket.socket, tuple[tuple[str, int], float]], counter: multiprocessing.Value) -> None:
+    """Forwards each listener's connections to its address, after its delay."""
     poller = select.epoll()
     accepting = {listener.fileno(): listener for listener in listeners}
     ends: dict[int, tuple[socket.socket, socket.socket, float]] = {}
@@ -71,8 +71,8 @@ def relay(listeners: dict[socket.socket, tuple[int, float]], counter: multiproce
         select.select([poller], [], [], max(0, queue[0][0] - time.monotonic()) if queue else None)
         for number, _ in poller.poll(0):
             if number in accepting:
-                port, delay = listeners[accepting[number]]
-                pair = accepting[number].accept()[0], socket.create_connection(("127.0.0.1", port))
+                address, delay = listeners[accepting[number]]
+                pair = accepting[number].accept()[0], socket.create_connection(address)
                 for near, far in (pair, pair[::-1]):
                     near.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                     ends[near.fileno()] = near, far, delay
@@ -93,11 +93,17 @@ def relay(listeners: dict[socket.socket, tuple[int, float]], counter: multiproce
 
 
 @contextmanager
-def relayed(graph: Graph, ports: list[int]) -> Iterator[tuple[dict[tuple[int, int], int], multiprocessing.Value]]:
-    """Yields the port that each link's first node must dial, and a counter of all bytes, with estimated TCP/IP headers."""
-    listeners = {link: socket.create_server(("127.0.0.1", 0)) for link in graph.delays}
+def relayed(
+    graph: Graph, ports: list[int], hosts: list[str] | None = None
+) -> Iterator[tuple[dict[tuple[int, int], int], multiprocessing.Value]]:
+    """Yields the port that each link's first node must dial, and a counter of all bytes, with estimated TCP/IP headers.
+
+    With the `hosts` of nodes that aren't on loopback, it listens on all addresses.
+    """
+    listeners = {link: socket.create_server(("" if hosts else "127.0.0.1", 0)) for link in graph.delays}
+    addresses = list(zip(hosts or ["127.0.0.1"] * len(ports), ports, strict=True))
     counter = multiprocessing.RawValue("q", 0)
-    targets = {listener: (ports[link[1]], graph.delays[link]) for link, listener in listeners.items()}
+    targets = {listener: (addresses[link[1]], graph.delays[link]) for link, listener in listeners.items()}
     process = multiprocessing.get_context("fork").Process(target=relay, args=(targets, counter), daemon=True)
     process.start()
     try:

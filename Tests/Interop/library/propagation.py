@@ -16,7 +16,7 @@ from pathlib import Path
 
 import chains
 import importing
-from coding import encode, keccak
+from coding import keccak
 from contenders import Contender, progress
 from delayed_links import Graph, relayed
 from figures import Figure, order
@@ -187,21 +187,10 @@ class Benchmark:
         yield from self.blocks(Case("a final QBFT block of pooled transactions", rate=20, most=2), 4)
         yield from self.topic(Case("a topic message", most=2))
 
-    def sealed_genesis(self, validators: list[bytes]) -> dict:
-        """Clique for one validator, and QBFT for several."""
-        config = {name: value for name, value in self.genesis["config"].items() if name.endswith("Block") or name == "chainId"}
-        genesis = self.genesis | {"config": config, "difficulty": "0x1", "coinbase": "0x" + bytes(20).hex()}
-        if len(validators) == 1:
-            config["clique"] = {"period": 1, "epoch": 30_000}
-            return genesis | {"extraData": "0x" + (bytes(32) + validators[0] + bytes(65)).hex()}
-        config["qbft"] = {"blockperiodseconds": 1, "requesttimeoutseconds": 4}
-        extra = encode([bytes(32), sorted(validators), [], 0, []])
-        return genesis | {"extraData": "0x" + extra.hex(), "mixHash": "0x" + b"ctical byzantine fault tolerance".hex()}
-
     def blocks(self, case: Case, validators: int) -> Iterator[Figure]:
         """The first nodes are the validators. Current go-ethereum has neither consensus."""
         keys, addresses = zip(*(chains.sender(10**6 + index) for index in range(validators)), strict=True)
-        genesis, graph = self.sealed_genesis(list(addresses)), Graph.random(self.size, case.degree, case.degree)
+        genesis, graph = chains.sealed_genesis(self.genesis, list(addresses)), Graph.random(self.size, case.degree, case.degree)
         spreads = {SHORTEST: Spread([sorted(graph.finality(proposer, validators)) for proposer in range(validators)])}
         for one in (one for one in self.contenders if not one.is_geth):
             self.senders, dice = itertools.count(), random.Random(case.name)
