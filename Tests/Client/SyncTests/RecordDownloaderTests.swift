@@ -221,18 +221,22 @@ struct RecordDownloaderTests {
         #expect(most > 16)
     }
 
-    @Test("pipelined requests that time out together are one offence")
-    func oneStall() throws {
+    @Test(
+        "pipelined requests that time out together are one offence, even after an empty response",
+        arguments: [false, true])
+    func oneStall(isOneEmpty: Bool) throws {
         let records = try Records((1...200).map { _ in [receipt(1)] })
         var downloader = Standalone(records: .receipts)
         downloader.peerJoined(peer(1), now: now)
         downloader.wantedChanged(to: WantedBlocks(last: 200), now: now)
         let first = try #require(step(&downloader, records, now: now).requests.first)
         try answer(first, &downloader, records, limit: 8, now: now + .milliseconds(10))
-        #expect(step(&downloader, records, now: now + .milliseconds(10)).requests.count == 4)
+        let requests = step(&downloader, records, now: now + .milliseconds(10)).requests
+        try #require(requests.count == 4)
+        if isOneEmpty { try answer(requests[0], &downloader, records, limit: 0, now: now + .milliseconds(20)) }
         downloader.deadlineReached(now: now + .seconds(11))
         #expect(step(&downloader, records, now: now + .seconds(11)).offences == [.requestTimeout])
-        #expect(downloader.scheduler.peers[peer(1).connection]?[.receipts].failures == 1)
+        #expect(downloader.scheduler.peers[peer(1).connection]?[.receipts].failures == (isOneEmpty ? 2 : 1))
     }
 
     @Test("penalizes invalid records and oversized partial receipts, and retries with other peers")

@@ -185,7 +185,7 @@ package struct RecordDownloader: Sendable {
         outbox.append(.credit(.usefulResponse, to: request.peer, bytes: checked.byteCount, latency: request.latency))
         // Only the same peer can continue partial receipts. The continuation takes the place of its request, whatever else is pending.
         guard let partial = checked.partial, let offer = scheduler.peers[request.peer.connection]?.offer(lane),
-            (urgent + missing).contains(where: { $0.block == partial.block })
+            hasRoomForPartial(offer, now, scheduler), (urgent + missing).contains(where: { $0.block == partial.block })
         else { return }
         let id = send(Request(blocks: [partial.block], partial: partial, sentAt: now), offer, &scheduler)
         update { if $0.block == partial.block, $0.request == nil { $0.request = id } }
@@ -220,6 +220,16 @@ package struct RecordDownloader: Sendable {
         let isExempt = !offer.takes.isEmpty || scheduler.isFastest(offer, now: now)
         return checking + (isExempt ? 0 : scheduler.pendingCount(of: lane))
             < scheduler.lanes[lane.rawValue].policy.maxCount
+    }
+
+    /// Whether memory allows keeping another block's partial receipts until their rest arrives.
+    private func hasRoomForPartial(_ offer: DownloadOffer, _ now: Instant, _ scheduler: DownloadScheduler) -> Bool {
+        let holders = scheduler.pending.filter { request in
+            guard request.kind == lane, case .records(let content) = request.content else { return false }
+            return content.partial != nil
+        }
+        return holders.count < scheduler.lanes[lane.rawValue].policy.maxCount
+            || !holders.contains { $0.peer == offer.peer } && scheduler.isFastest(offer, now: now)
     }
 
     private mutating func update(_ change: (inout Missing) -> Void) {

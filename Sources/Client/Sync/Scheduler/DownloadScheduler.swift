@@ -202,7 +202,9 @@ package struct DownloadScheduler: Sendable {
             let connection = request.peer.connection
             let owesMore = owesResponse(connection)
             ended.append(
-                Ended(request: request, isOffence: peers[connection]?[request.kind].hasFailed(during: request) == false)
+                Ended(
+                    request: request,
+                    isOffence: peers[connection]?[request.kind].hasFailed(.timeout, during: request) == false)
             )
             request.latency = now - request.sentAt
             finish(request, .failed(.timeout))

@@ -110,8 +110,10 @@ struct PeerPerformance: Sendable {
         failures >= 4 || requestTime >= scale(Self.failingTime)
     }
 
-    /// Whether it has failed since this request was sent. Pipelined requests fail together, which counts once.
-    func hasFailed(during request: DownloadRequest) -> Bool { failures > 0 && request.sentAt < failedAt }
+    /// Whether it has failed in this way since a request was sent. Pipelined requests fail together, which counts once.
+    func hasFailed(_ reason: DownloadFailure, during request: DownloadRequest) -> Bool {
+        pause?.reason == reason && request.sentAt < failedAt
+    }
 
     mutating func asked(now: Instant) {
         if pendingCount == 0 { waitingSince = now }
@@ -142,7 +144,7 @@ struct PeerPerformance: Sendable {
             if pause?.reason != .invalid || !isPaused(now: request.sentAt) { resume() }
         case .surplus: measure(request.latency)
         case .failed(let reason):
-            guard reason == .invalid || !hasFailed(during: request) else { return }
+            guard reason == .invalid || !hasFailed(reason, during: request) else { return }
             failedAt = request.sentAt + request.latency
             if reason == .timeout {
                 size.timedOut()
