@@ -1,7 +1,7 @@
 """QBFT's time to finality on links of 2 Mbit/s, idle and while each validator serves a sync. Needs root.
 
-Four validators are behind routers that buffer a second of traffic, 10 to 60 ms apart. A time runs from a block's timestamp until
-all of them have it as their head. The parts are TCP's congestion controls. The goal is twice the idle time, without a round change.
+Four validators are behind routers that buffer a second of traffic, 10 to 60 ms apart. Finality time is measured from a block's timestamp
+until all of them have it as their head. It runs once with CUBIC and once with BBR. The goal is twice the idle time, and no round change.
 """
 
 import itertools

@@ -61,6 +61,29 @@ struct BulkPaceTests {
         #expect(path.run(seconds: 10).use > 0.85)
     }
 
+    @Test func slowStartIsNotLimited() {
+        var pace = BulkPace()
+        for turn in 0..<10 {
+            let sample = BulkPace.Sample(
+                roundTrip: .milliseconds(turn == 0 ? 50 : 200), acknowledgedBytes: 15_000 << turn,
+                segmentsInFlight: 10 << turn, isBacklogged: true)
+            pace.update(sample, now: Instant(unixSeconds: 1_000) + .milliseconds(200 * turn))
+        }
+        #expect(pace.isActive && pace.rate == nil)
+    }
+
+    @Test func burstsThatAreTooShortToMeasureDoNotKeepALimit() {
+        var path = Path(capacity: 2e6)
+        _ = path.run(seconds: 3)
+        #expect(path.pace.rate != nil)
+        for turn in 1...12 {
+            let sample = BulkPace.Sample(
+                roundTrip: .milliseconds(10), acknowledgedBytes: 0, segmentsInFlight: 0, isBacklogged: turn % 2 == 0)
+            path.pace.update(sample, now: path.now + .milliseconds(500 * turn))
+        }
+        #expect(path.pace.rate == nil)
+    }
+
     @Test func theLimitEndsAfterTheBacklog() {
         var path = Path(capacity: 2e6)
         _ = path.run(seconds: 3)

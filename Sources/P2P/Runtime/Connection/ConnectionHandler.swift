@@ -136,8 +136,6 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     func begin(on channel: any Channel) throws {
         dialing = nil
         guard channel.isActive else { throw ChannelError.ioOnClosedChannel }
-        channel.keepLittleUnsent()
-        pacer = SocketPacer(channel)
         try channel.pipeline.syncOperations.addHandler(self)
         if let context { channelActive(context: context) }
     }
@@ -194,6 +192,8 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         guard stage == .unconnected else { return }
         guard !isAborted else { return context.close(promise: nil) }
         stage = .open
+        if context.channel is any SocketOptionProvider { context.channel.keepLittleUnsent() }
+        pacer = SocketPacer(context.channel)
         localEndpoint = context.channel.localAddress.flatMap { Endpoint($0) }
         owner.connectionOpened(self)
         connection = setup.makeConnection(as: role, boundTo: binding, now: now)
