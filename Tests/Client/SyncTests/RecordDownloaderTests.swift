@@ -195,9 +195,9 @@ struct RecordDownloaderTests {
         downloader.wantedChanged(to: WantedBlocks(last: 41), now: now)
         let first = try #require(step(&downloader, records, now: now).requests.first)
         try answer(first, &downloader, records, now: now + .seconds(2))
-        var requests = step(&downloader, records, now: now + .seconds(2)).requests
+        let requests = step(&downloader, records, now: now + .seconds(2)).requests
         #expect(requests.count == 2, "new work, and the continuation")
-        try answer(try #require(requests.popLast()), &downloader, records, now: now + .seconds(4))
+        try answer(try #require(requests.last), &downloader, records, now: now + .seconds(4))
         let hash = try #require(try records.bare.canonicalHash(1))
         _ = step(&downloader, records, now: now + .seconds(4))
         #expect(try records.bare.receipts(hash) == records.receipts[0])
