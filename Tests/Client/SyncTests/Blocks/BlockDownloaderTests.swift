@@ -264,9 +264,9 @@ struct BlockDownloaderTests {
         #expect(bench.work() == [])
         // Its requests can't grow any further, so it gets several.
         #expect(bench.answer() == ["decode 64 bodies", "bodies 128 #1", "bodies 128 #1", "bodies 16 #1"])
-        // It doesn't answer those either, so both start again with the smallest one.
-        let timeouts = ["report requestTimeout #2"] + Array(repeating: "report requestTimeout #1", count: 3)
-        #expect(bench.wait(.seconds(8)) == timeouts + ["bodies 1 #2"])
+        // It doesn't answer those either, which is one offence. Both start again with the smallest request.
+        let timeouts = ["report requestTimeout #2", "report requestTimeout #1"]
+        #expect(bench.wait(.seconds(8)) == timeouts + ["bodies 1 #1", "bodies 1 #2"])
         // A late response is used; an unsolicited one is penalized.
         let late = Array(Self.chain.blocks[17...32])
         #expect(bench.bodies(late, id: silent.id, from: b) == ["decode 16 bodies"])
