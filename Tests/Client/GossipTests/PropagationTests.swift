@@ -74,6 +74,17 @@ import Testing
         return !early.isEmpty
     }
 
+    @Test(arguments: [(100, 20), (60_000, 40)])
+    mutating func aHurryingNodeWaitsForAFifthOfTheRoundTrip(roundTrip: Int, wait: Int) {
+        let arrival = Arrival(bytes: 0, duration: .zero, isPartial: false, roundTrip: .milliseconds(roundTrip))
+        rounds.gossip.egress.link.record(arrival, from: peers[0].connection, now: rounds.now)
+        announce(wallet.transfer(0), by: peers[0])
+        rounds.wait(.milliseconds(wait - 1))
+        #expect(rounds.actions().requests.isEmpty)
+        rounds.wait(.milliseconds(1))
+        #expect(rounds.actions().requests.count == 1)
+    }
+
     @Test mutating func followsWhatPeersDo() {
         #expect((0..<10).map { offer($0, isPushed: true) } == (0..<10).map { $0 < 4 })
         announce(wallet.large(99), by: peers[2])

@@ -321,7 +321,7 @@ class Comparison:
         sizes, seed = self.sizes, int(os.environ.get("TEST_STARLING_SEED") or random.getrandbits(32))
         progress(f"drawing cases with TEST_STARLING_SEED={seed}")
         cases = propagation.drawn_cases(seed, 6)
-        network = propagation.Benchmark(list(self.contenders.values()), sizes.network_nodes, 2, 7 * sizes.share, cases)
+        network = propagation.Benchmark(list(self.contenders.values()), sizes.network_nodes, 3, 5 * sizes.share, cases)
         self.unsaved = list(network.transaction_figures())
         yield from self.unsaved
 

@@ -35,7 +35,7 @@ struct PushChoice: Sendable {
     /// The indices of the chosen peers among those that lack a transaction: mostly the nearest, because the shortest paths consist
     /// of short links. For a third of the topics one is random, so that near peers can't keep transactions from the others.
     ///
-    /// The pushes are a fifth fewer than those of `indices`, which pays for the requests that a hurrying node doesn't delay. A small
+    /// The pushes are a tenth fewer than those of `indices`, which pays for the early requests of a hurrying node. A small
     /// transaction costs little more than its announcement, so it gets more. One that no peer has yet goes to all.
     ///
     /// - Parameter count: the number of all peers.
@@ -44,7 +44,7 @@ struct PushChoice: Sendable {
     ) -> [Int] {
         guard lacking.count < count else { return Array(lacking.indices) }
         var random = NodeRandom(seed: hash.hash([3], localID, topic))
-        let share = 0.8 * Double(Self.count(of: count)) / Double(count) + Self.cheapBytes / Double(max(1, bytes))
+        let share = 0.9 * Double(Self.count(of: count)) / Double(count) + Self.cheapBytes / Double(max(1, bytes))
         let pushes = min(lacking.count, Int(share * Double(lacking.count) + .random(in: 0..<1, using: &random)))
         var order = lacking.indices.shuffled(using: &random).sorted { lacking[$0].roundTrip < lacking[$1].roundTrip }
         if pushes > 0, pushes < order.count, Int.random(in: 0..<3, using: &random) == 0 {
@@ -54,7 +54,7 @@ struct PushChoice: Sendable {
     }
 
     /// The bytes that `nearest` spends on further pushes, for each peer that lacks a transaction.
-    private static let cheapBytes: Double = 30
+    private static let cheapBytes: Double = 10
 
     /// Returns a keyed hash of a peer's ID, independent of any topic.
     func rank(of id: NodeID) -> UInt64 { hash.hash([2], localID, id.bytes) }

@@ -10,6 +10,9 @@ struct PushDelay: Sendable {
 
     init(limits: TransactionGossipLimits) { self.limits = limits }
 
+    /// The wait of a node that hurries. A push that arrives within it saves a request, and a second copy.
+    static func hurried(roundTrip: Duration?) -> Duration { min((roundTrip ?? .zero) / 5, .milliseconds(40)) }
+
     /// Hashes that become due within this time join the current request.
     var slack: Duration { isAtLimit ? limits.gatherSlack : limits.gatherSlack * (wait / limits.arrivalWait) }
 

@@ -84,11 +84,11 @@ struct TransactionFetcher: Sendable {
 
     /// Records an announcement of an unknown transaction. Beyond the limits it is ignored.
     ///
-    /// - Parameter mayWait: whether to wait for a push.
+    /// - Parameter wait: how long to wait for a push.
     /// - Parameter isBeingChecked: whether a copy with blobs has arrived, which may still fail.
     /// - Returns: whether the hash is queued, so that `advance` may request it now.
     mutating func announced(
-        _ offer: GossipPeer.Offer, by peer: Peer, mayWait: Bool = true, isBeingChecked: Bool = false, now: Instant
+        _ offer: GossipPeer.Offer, by peer: Peer, wait: Duration, isBeingChecked: Bool = false, now: Instant
     ) -> Bool {
         let (entry, connection) = (offer.entry, peer.connection)
         guard !isAnnounced(entry.hash, by: connection) else { return announcedAgain(offer, by: connection) }
@@ -99,11 +99,9 @@ struct TransactionFetcher: Sendable {
         if wanted[entry.hash]?.announcers.append(announcer) == nil {
             var new = Wanted(stage: isBeingChecked ? .checking : .queued, announcers: [announcer])
             // A transaction that the peer has offered before won't be pushed again.
-            if mayWait, offer.isStated, !offer.isBlob, case let delay = delay(of: entry, from: connection, now: now),
-                delay > .zero
-            {
+            if wait > .zero, offer.isStated, !offer.isBlob, waits(entry, from: connection, now: now) {
                 new.stage = .waiting
-                waiting.append((entry.hash, now + delay))
+                waiting.append((entry.hash, now + wait))
             }
             wanted[entry.hash] = new
         }
@@ -118,10 +116,10 @@ struct TransactionFetcher: Sendable {
     }
 
     /// A transaction that is never pushed waits only to stay behind an earlier one of its message, which may have the previous nonce.
-    private mutating func delay(of entry: Entry, from connection: ConnectionID, now: Instant) -> Duration {
-        guard pushDelay.applies(toBytes: entry.size) || sources[connection]?.lastWait == now else { return .zero }
+    private mutating func waits(_ entry: Entry, from connection: ConnectionID, now: Instant) -> Bool {
+        guard pushDelay.applies(toBytes: entry.size) || sources[connection]?.lastWait == now else { return false }
         sources[connection]?.lastWait = now
-        return pushDelay.wait
+        return true
     }
 
     /// Learns from a message whether the node waits too briefly or too long for pushes.

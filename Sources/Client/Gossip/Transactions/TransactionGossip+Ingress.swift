@@ -26,7 +26,9 @@ extension TransactionGossip {
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
         var isQueued: Bool = false
-        let isHurrying = egress.hurries(peers)
+        let pushWait =
+            egress.hurries(peers)
+            ? PushDelay.hurried(roundTrip: egress.link.roundTrips[peer.connection]) : fetcher.pushDelay.wait
         let usable = cells.usable(announcements.cells, of: peer)
         for entry in announcements.entries {
             let offer = GossipPeer.Offer(entry: entry, isStated: true, cells: usable)
@@ -38,8 +40,8 @@ extension TransactionGossip {
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
                 peers.postpone(offer, of: index, now: now)
             } else {
-                let mayWait = !isHurrying && !peers.shortIDs.wasExpanded(entry.hash)
-                let isDue = fetcher.announced(offer, by: peer, mayWait: mayWait, isBeingChecked: !isNew, now: now)
+                let wait = peers.shortIDs.wasExpanded(entry.hash) ? .zero : pushWait
+                let isDue = fetcher.announced(offer, by: peer, wait: wait, isBeingChecked: !isNew, now: now)
                 isQueued = isQueued || isDue || !isNew
             }
         }
