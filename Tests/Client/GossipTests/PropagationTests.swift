@@ -74,14 +74,14 @@ import Testing
         return !early.isEmpty
     }
 
-    @Test(arguments: [(100, 20), (60_000, 40)])
-    mutating func aHurryingNodeWaitsForAFifthOfTheRoundTrip(roundTrip: Int, wait: Int) {
+    @Test(arguments: [(100, 0, 45...50), (100, 2_000, 20...25), (60_000, 2_000, 49...50)])
+    mutating func aHurryingNodeWaitsForAPartOfTheRoundTrip(roundTrip: Int, data: Int, wait: ClosedRange<Int>) {
         let arrival = Arrival(bytes: 0, duration: .zero, isPartial: false, roundTrip: .milliseconds(roundTrip))
         rounds.gossip.egress.link.record(arrival, from: peers[0].connection, now: rounds.now)
-        announce(wallet.transfer(0), by: peers[0])
-        rounds.wait(.milliseconds(wait - 1))
+        announce(wallet.transfer(0, gas: 1_000_000, data: [UInt8](repeating: 1, count: data)), by: peers[0])
+        rounds.wait(.milliseconds(wait.lowerBound))
         #expect(rounds.actions().requests.isEmpty)
-        rounds.wait(.milliseconds(1))
+        rounds.wait(.milliseconds(wait.count - 1))
         #expect(rounds.actions().requests.count == 1)
     }
 

@@ -10,8 +10,10 @@ struct PushDelay: Sendable {
 
     init(limits: TransactionGossipLimits) { self.limits = limits }
 
-    /// The wait of a node that hurries. A push that arrives within it saves a request, and a second copy.
-    static func hurried(roundTrip: Duration?) -> Duration { min((roundTrip ?? .zero) / 5, .milliseconds(40)) }
+    /// The wait of a node that hurries. It is longer for a small transaction, whose request costs about as much as its push.
+    static func hurried(bytes: UInt32, roundTrip: Duration) -> Duration {
+        min(roundTrip * (0.2 + 30 / Double(max(100, bytes))), .milliseconds(50))
+    }
 
     /// Hashes that become due within this time join the current request.
     var slack: Duration { isAtLimit ? limits.gatherSlack : limits.gatherSlack * (wait / limits.arrivalWait) }

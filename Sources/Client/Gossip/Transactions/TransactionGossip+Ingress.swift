@@ -26,9 +26,6 @@ extension TransactionGossip {
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
         var isQueued: Bool = false
-        let pushWait =
-            egress.hurries(peers)
-            ? PushDelay.hurried(roundTrip: egress.link.roundTrips[peer.connection]) : fetcher.pushDelay.wait
         let usable = cells.usable(announcements.cells, of: peer)
         for entry in announcements.entries {
             let offer = GossipPeer.Offer(entry: entry, isStated: true, cells: usable)
@@ -40,7 +37,7 @@ extension TransactionGossip {
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
                 peers.postpone(offer, of: index, now: now)
             } else {
-                let wait = peers.shortIDs.wasExpanded(entry.hash) ? .zero : pushWait
+                let wait = egress.pushWait(for: entry, from: peer, peers, fetcher.pushDelay)
                 let isDue = fetcher.announced(offer, by: peer, wait: wait, isBeingChecked: !isNew, now: now)
                 isQueued = isQueued || isDue || !isNew
             }
