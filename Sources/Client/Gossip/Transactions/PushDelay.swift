@@ -10,9 +10,11 @@ struct PushDelay: Sendable {
 
     init(limits: TransactionGossipLimits) { self.limits = limits }
 
-    /// The wait of a node that hurries. It is longer for a small transaction, whose request costs about as much as its push.
-    static func hurried(bytes: UInt32, roundTrip: Duration) -> Duration {
-        min(roundTrip * (0.2 + 30 / Double(max(100, bytes))), .milliseconds(50))
+    /// The wait after an announcement. In a hurry, it is longer for a small transaction, whose request costs about as much as its push.
+    ///
+    /// - Parameter roundTrip: that of the announcer; nil unless the node hurries.
+    func wait(forBytes bytes: UInt32, roundTrip: Duration?) -> Duration {
+        roundTrip.map { min($0 * (0.2 + 30 / Double(max(100, bytes))), .milliseconds(50)) } ?? wait
     }
 
     /// Hashes that become due within this time join the current request.

@@ -254,15 +254,6 @@ struct TransactionEgress: Sendable {
         load.isIdle && peers.states.count <= AnnouncementSchedule.maxSparsePeers && !link.roundTrips.isEmpty
     }
 
-    /// How long to wait for a push after a peer's announcement. One with a short ID has waited before its expansion.
-    func pushWait(
-        for entry: TransactionAnnouncements.Entry, from peer: Peer, _ peers: borrowing GossipPeers, _ delay: PushDelay
-    ) -> Duration {
-        if peers.shortIDs.wasExpanded(entry.hash) { return .zero }
-        guard hurries(peers) else { return delay.wait }
-        return PushDelay.hurried(bytes: entry.size, roundTrip: link.roundTrips[peer.connection] ?? .zero)
-    }
-
     private mutating func flushTransactions(
         _ peers: inout GossipPeers, _ pool: TransactionPool, _ out: inout Actions, now: Instant
     ) {

@@ -84,11 +84,13 @@ struct TransactionFetcher: Sendable {
 
     /// Records an announcement of an unknown transaction. Beyond the limits it is ignored.
     ///
-    /// - Parameter wait: how long to wait for a push.
+    /// - Parameter mayWait: whether to wait for a push.
+    /// - Parameter roundTrip: that of the peer; nil unless the node hurries.
     /// - Parameter isBeingChecked: whether a copy with blobs has arrived, which may still fail.
     /// - Returns: whether the hash is queued, so that `advance` may request it now.
     mutating func announced(
-        _ offer: GossipPeer.Offer, by peer: Peer, wait: Duration, isBeingChecked: Bool = false, now: Instant
+        _ offer: GossipPeer.Offer, by peer: Peer, mayWait: Bool = true, roundTrip: Duration? = nil,
+        isBeingChecked: Bool = false, now: Instant
     ) -> Bool {
         let (entry, connection) = (offer.entry, peer.connection)
         guard !isAnnounced(entry.hash, by: connection) else { return announcedAgain(offer, by: connection) }
@@ -99,9 +101,10 @@ struct TransactionFetcher: Sendable {
         if wanted[entry.hash]?.announcers.append(announcer) == nil {
             var new = Wanted(stage: isBeingChecked ? .checking : .queued, announcers: [announcer])
             // A transaction that the peer has offered before won't be pushed again.
-            if wait > .zero, offer.isStated, !offer.isBlob, waits(entry, from: connection, now: now) {
+            let delay = pushDelay.wait(forBytes: entry.size, roundTrip: roundTrip)
+            if mayWait, delay > .zero, offer.isStated, !offer.isBlob, waits(entry, from: connection, now: now) {
                 new.stage = .waiting
-                waiting.append((entry.hash, now + wait))
+                waiting.append((entry.hash, now + delay))
             }
             wanted[entry.hash] = new
         }

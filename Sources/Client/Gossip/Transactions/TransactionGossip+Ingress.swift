@@ -26,6 +26,7 @@ extension TransactionGossip {
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
         var isQueued: Bool = false
+        let roundTrip = egress.hurries(peers) ? egress.link.roundTrips[peer.connection] ?? .zero : nil
         let usable = cells.usable(announcements.cells, of: peer)
         for entry in announcements.entries {
             let offer = GossipPeer.Offer(entry: entry, isStated: true, cells: usable)
@@ -37,8 +38,9 @@ extension TransactionGossip {
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
                 peers.postpone(offer, of: index, now: now)
             } else {
-                let wait = egress.pushWait(for: entry, from: peer, peers, fetcher.pushDelay)
-                let isDue = fetcher.announced(offer, by: peer, wait: wait, isBeingChecked: !isNew, now: now)
+                let isDue = fetcher.announced(
+                    offer, by: peer, mayWait: !peers.shortIDs.wasExpanded(entry.hash), roundTrip: roundTrip,
+                    isBeingChecked: !isNew, now: now)
                 isQueued = isQueued || isDue || !isNew
             }
         }

@@ -96,8 +96,7 @@ extension TransactionGossip {
             while fetcher.hasRoom(peer), let offer = peers.states[index].backlog.popFirst() {
                 let isChecked = offer.isBlob && isBeingChecked(offer.entry.hash)
                 guard isChecked || isUnknown(offer.entry.hash, pool: pool, now: now) else { continue }
-                _ = fetcher.announced(
-                    offer, by: peer, wait: fetcher.pushDelay.wait, isBeingChecked: isChecked, now: now)
+                _ = fetcher.announced(offer, by: peer, isBeingChecked: isChecked, now: now)
             }
             // This frees the buffer.
             if peers.states[index].backlog.isEmpty { peers.states[index].backlog = [] }
@@ -107,8 +106,7 @@ extension TransactionGossip {
             for summary in transactions where isUnknown(summary.hash, pool: pool, now: now) {
                 var entry: TransactionAnnouncements.Entry = summary.announcement
                 entry.size += UInt32(summary.blobBytes)
-                _ = fetcher.announced(
-                    .init(entry: entry, isStated: false), by: peers.states[index].peer, wait: .zero, now: now)
+                _ = fetcher.announced(.init(entry: entry, isStated: false), by: peers.states[index].peer, now: now)
             }
         }
         let isWaiting: Bool = !deferred.isEmpty || peers.states.contains { !$0.backlog.isEmpty }
