@@ -86,7 +86,7 @@ private struct SidecarProgram {
             case .detach(let number):
                 try require(number == 7 && attached, "a program is detached that wasn't attached")
                 attached = false
-            case .send(let message, _), .broadcast(let message):
+            case .send(let message, _), .sendAndWait(let message, _, _), .broadcast(let message):
                 try require(attached, "a program speaks before it is attached")
                 try require(message.id < Self.capability.messageCount, "message id \(message.id)")
                 try require(message.payload.count <= Self.capability.limits.maxMessageBytes, "a message too large")
