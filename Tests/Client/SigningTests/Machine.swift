@@ -75,6 +75,8 @@ final class Machine {
 
     func markRolledBack() { close(creat(marker, 0o644)) }
 
+    /// As `starling node`, it throws unless a record can be written outside the data directory.
+    ///
     /// - Parameter otherKey: a key to use in place of the machine's own.
     func start(at time: UInt64, override: SigningRule.Override? = nil, otherKey: Int? = nil) throws {
         stop()
@@ -85,7 +87,7 @@ final class Machine {
         rule.override = override
         files = try SignedHeightFiles(
             rule, id: otherKey.map { "other\($0)" } ?? "test", store: store, database: dataDirectory,
-            in: [dataDirectory, heightDirectory].compactMap(\.self), optional: keyDirectory, unixTime: time)
+            in: [dataDirectory, heightDirectory ?? keyDirectory], optional: keyDirectory, unixTime: time)
         gate = SigningGate(
             try SigningRecord.read(from: store), Self.node, isFinalAtOnce: isFinalAtOnce, head: head.number,
             now: Instant(unixSeconds: time))

@@ -81,7 +81,7 @@ final class Network {
     /// The highest block that each key has signed.
     private var signed: [Int: UInt64] = [:]
     private(set) var hasForked: Bool = false
-    /// Whether the first fork came in a situation that recovery.md lists as undetectable.
+    /// Whether the first fork came right after a start in a situation that recovery.md lists as undetectable.
     private(set) var wasUndetectable: Bool = false
     /// Whether a validator has signed a block that one of its writable records lacks. So only the operations, and no
     /// missed write, can make a record outdated.
@@ -156,7 +156,7 @@ final class Network {
             try second.start(at: time)
             secondNodes.append(second)
         case .useWrongKey:
-            try machine.start(at: time, otherKey: 4 + machine.key)
+            try start(machine, otherKey: 4 + machine.key)
             try machine.observe(peers: [machine.blocks.count], at: time)
             machine.stop()
         case .restoreOwnBackup: try replaceDirectory(of: machine, with: backups[machine.key])
@@ -214,17 +214,23 @@ final class Network {
         return highest < last && writable.contains(SignedHeight(height: highest))
     }
 
-    /// The last case of recovery.md: a second node that shares no record with the first is like one on another machine. `starling node`
-    /// would refuse to start either, because their key is read-only and they have no height directory.
-    private func isApart(_ second: Machine) -> Bool {
-        second.heightDirectory == nil && access(second.existingPaths[1], F_OK) != 0
+    /// If the node refuses to start because its key is read-only, the operator does what the message says.
+    private func start(_ machine: Machine, otherKey: Int? = nil) throws {
+        do {
+            try machine.start(at: time, otherKey: otherKey)
+        } catch let error as SignedHeightError
+            where machine.heightDirectory == nil && error.description.contains("set --miner.height-dir")
+        {
+            machine.heightDirectory = scratch.newDirectory()
+            try machine.start(at: time, otherKey: otherKey)
+        }
     }
 
     private func startChosen() throws {
         let stopped = chosen.filter { $0.gate == nil }
         guard !stopped.isEmpty else { return }
         let isExcused = try !hasForked && stopped.contains(where: isUndetectable)
-        for machine in stopped { try machine.start(at: time) }
+        for machine in stopped { try start(machine) }
         try runDivided()
         if isExcused, hasForked { wasUndetectable = true }
     }
@@ -290,11 +296,7 @@ final class Network {
             blockCount += 1
             let block = Database.Block(id: blockCount, timestamp: time, signers: Set(voters.map(\.key)))
             let slot = [voters[0].blocks.count] + (shape.isFinalAtOnce ? [] : [voters[0].key])
-            if finalized.updateValue(block.id, forKey: slot) != nil, !hasForked {
-                hasForked = true
-                wasUndetectable =
-                    !shape.isFinalAtOnce && secondNodes.contains { $0.key == voters[0].key && isApart($0) }
-            }
+            if finalized.updateValue(block.id, forKey: slot) != nil { hasForked = true }
             for machine in voters { try machine.importBlock(block, at: time) }
         }
         try sync(machines, hasFollower: hasFollower)
