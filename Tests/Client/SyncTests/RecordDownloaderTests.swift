@@ -343,6 +343,57 @@ struct RecordDownloaderTests {
         #expect(checks == 16)
     }
 
+    @Test("paused backfill stores only what the workers already have, and later gets the rest")
+    func pausedBackfill() throws {
+        let records = try Records((1...400).map { [receipt($0)] })
+        var downloader = Standalone(records: .receipts, order: .newestFirst)
+        func storedCount() throws -> Int {
+            try (1...400).count { try records.bare.canonicalHash($0).flatMap(records.bare.receipts) != nil }
+        }
+        for number: UInt64 in 1...10 { downloader.peerJoined(peer(number), now: now) }
+        downloader.wantedChanged(to: WantedBlocks(last: 400), now: now)
+        let requests = step(&downloader, records, now: now).requests
+        try #require(requests.count == 10)
+        for request in requests.prefix(7) { try answer(request, &downloader, records, now: now) }
+        downloader.wantedChanged(to: WantedBlocks(last: 0), changed: .max - 1, now: now)
+        for request in requests.suffix(3) { try answer(request, &downloader, records, now: now) }
+        #expect(runUntilIdle(&downloader, records).isEmpty)
+        #expect(try storedCount() == 2 * 16)
+        downloader.wantedChanged(to: WantedBlocks(last: 400), changed: .max - 1, now: now)
+        #expect(runUntilIdle(&downloader, records).isEmpty)
+        #expect(try storedCount() == 400)
+    }
+
+    @Test("only a limited number of blocks' partial receipts is kept") func partialReceiptsAreLimited() throws {
+        let records = try Records((1...1_000).map { [receipt($0), receipt($0 + 1_000)] })
+        var downloader = Standalone(records: .receipts)
+        for number: UInt64 in 1...40 { downloader.peerJoined(peer(number), now: now) }
+        downloader.wantedChanged(to: WantedBlocks(last: 1_000), now: now)
+        var requests = step(&downloader, records, now: now).requests
+        func holders() -> [UInt64] {
+            downloader.scheduler.pending.filter {
+                if case .records(let content) = $0.content { content.partial != nil } else { false }
+            }.map(\.id)
+        }
+        var most = 0
+        // Each peer begins a block, and never continues it.
+        for turn in 1...200 {
+            let time = now + .milliseconds(100 * turn)
+            downloader.deadlineReached(now: time)
+            for (message, peer) in requests where !holders().contains(message.requestID ?? 0) {
+                guard let request = downloader.scheduler.pending.first(where: { $0.id == message.requestID }),
+                    case .records(let content) = request.content
+                else { continue }
+                var part = EncodedReceipts([[receipt(content.blocks[0].number)]], form: .withoutBloom)
+                part.isLastIncomplete = true
+                downloader.received(.receipts(part), requestID: request.id, from: peer, now: time)
+            }
+            requests = step(&downloader, records, now: time).requests
+            most = max(most, holders().count)
+        }
+        #expect((16...17).contains(most))
+    }
+
     @Test("resumes after the disk was full", arguments: ["look-up", "receipts"])
     func fullDisk(task: String) throws {
         let records = try Records((1...60).map { [receipt($0)] })

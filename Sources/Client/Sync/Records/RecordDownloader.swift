@@ -46,6 +46,8 @@ package struct RecordDownloader: Sendable {
     /// How far a peer's announced head may lag. Updates are due every 32 blocks, but reth checks that only once per epoch.
     private static let rangeLag: UInt64 = 2 * EthLimits.rangeUpdateBlocks
     private static let diskPause = Duration.seconds(30)
+    /// Workers can't take a response back, so backfill gives them only this many. A pause on a low disk then takes effect at once.
+    private static let maxBackfillChecks: Int = 2
 
     private let kind: RecordKind
     private let lane: DownloadKind
@@ -55,8 +57,9 @@ package struct RecordDownloader: Sendable {
     private var missing = Deque<Missing>()
     /// The blocks from `fetch`, which have priority.
     private var urgent = Deque<Missing>()
-    /// The number of responses that are being checked.
+    /// The number of responses that are being checked, and the checks that wait for them.
     private var checking: Int = 0
+    private var waitingChecks: Deque<RecordTask> = []
     /// The next block to look up; nil for the first one without a record, which the store knows.
     private var next: UInt64?
     private var isLookingUp = false
@@ -135,10 +138,17 @@ package struct RecordDownloader: Sendable {
             return reject(request, as: records.count > 0 ? .protocolBreach : nil, now, &scheduler)
         }
         scheduler.resize(after: request, count: records.count)
-        checking += 1
         // During the check, no peer may take them over from a copy of this request.
         update { if answered.contains($0.block) { $0.request = request.id } }
-        outbox.append(.run(RecordTask(kind: kind, work: .check(records, content, request))))
+        waitingChecks.append(RecordTask(kind: kind, work: .check(records, content, request)))
+    }
+
+    private mutating func startChecks() {
+        if lane.isBackfill, wanted.count == 0 { waitingChecks.removeAll() }
+        while !lane.isBackfill || checking < Self.maxBackfillChecks, let task = waitingChecks.popFirst() {
+            checking += 1
+            outbox.append(.run(task))
+        }
     }
 
     /// Handles the result of a `run` action.
@@ -183,7 +193,7 @@ package struct RecordDownloader: Sendable {
         let share = Double(max(1, stored.count)) / Double(content.blocks.count)
         scheduler.finish(request, .delivered(bytes: checked.byteCount, share: share))
         outbox.append(.credit(.usefulResponse, to: request.peer, bytes: checked.byteCount, latency: request.latency))
-        // Only the same peer can continue partial receipts. The continuation takes the place of its request, whatever else is pending.
+        // Only the same peer can continue partial receipts. The continuation takes the place of its request, so only memory limits it.
         guard let partial = checked.partial, let offer = scheduler.peers[request.peer.connection]?.offer(lane),
             hasRoomForPartial(offer, now, scheduler), (urgent + missing).contains(where: { $0.block == partial.block })
         else { return }
@@ -193,6 +203,7 @@ package struct RecordDownloader: Sendable {
 
     mutating func proceed(_ now: Instant, _ scheduler: inout DownloadScheduler) {
         releaseEnded(lane, now, &scheduler)
+        startChecks()
         if let resumesAt {
             guard resumesAt <= now else { return }
             self.resumesAt = nil
@@ -218,7 +229,7 @@ package struct RecordDownloader: Sendable {
     /// requests don't count against a takeover or the fastest peer.
     private func hasRoom(for offer: DownloadOffer, _ now: Instant, _ scheduler: DownloadScheduler) -> Bool {
         let isExempt = !offer.takes.isEmpty || scheduler.isFastest(offer, now: now)
-        return checking + (isExempt ? 0 : scheduler.pendingCount(of: lane))
+        return checking + waitingChecks.count + (isExempt ? 0 : scheduler.pendingCount(of: lane))
             < scheduler.lanes[lane.rawValue].policy.maxCount
     }
 

@@ -108,7 +108,9 @@ extension Standalone<TrustedHeaders> {
 }
 
 extension Standalone<RecordDownloader> {
-    init(records kind: RecordKind) { self.init(RecordDownloader(kind, order: .oldestFirst)) }
+    init(records kind: RecordKind, order: RecordOrder = .oldestFirst) {
+        self.init(RecordDownloader(kind, order: order))
+    }
 
     var deadline: Instant? { .earliest(scheduler.deadline, downloader.resumesAt) }
 
