@@ -94,11 +94,11 @@ import Testing
         var exchange = ShortIDExchange(salt: theirs)
         exchange.peerJoined(peers[0])
         let hashes = [Hash32](repeating: .zero, count: TxIDsMessage.window + 2)
-        #expect(exchange.announce(hashes, to: peers[0]) { _ in true }.count == hashes.count, "no salt yet")
+        #expect(exchange.announce(hashes, to: peers[0]) { $0 }.count == hashes.count, "no salt yet")
         _ = exchange.received(.salt(theirs), from: peers[0], due: .start) { _ in true }
-        #expect(exchange.announce(hashes, to: peers[0]) { _ in true }.count == 2)
+        #expect(exchange.announce(hashes, to: peers[0]) { $0 }.count == 2)
         _ = exchange.received(.newIDs(first: 0, ack: 10, []), from: peers[0], due: .start) { _ in true }
-        #expect(exchange.announce(hashes, to: peers[0]) { _ in true }.count == hashes.count - 10)
+        #expect(exchange.announce(hashes, to: peers[0]) { $0 }.count == hashes.count - 10)
     }
 
     @Test func aReceiverWithNothingToAnnounceStillAcknowledges() throws {

@@ -51,12 +51,13 @@ struct ShortIDExchange: Sendable {
 
     /// Announces the eligible transactions to a peer, as far as its window allows.
     ///
+    /// - Parameter eligibleHash: returns the hash of an eligible transaction, and nil for others.
     /// - Returns: the other transactions, which need an `eth` announcement.
-    mutating func announce(_ hashes: [Hash32], to peer: Peer, if isEligible: (Hash32) -> Bool) -> [Hash32] {
-        guard let capacity = links[peer.connection]?.capacity, capacity > 0 else { return hashes }
-        var (short, rest): ([Hash32], [Hash32]) = ([], [])
-        for hash in hashes {
-            if short.count < capacity, isEligible(hash) { short.append(hash) } else { rest.append(hash) }
+    mutating func announce<Item>(_ items: [Item], to peer: Peer, eligibleHash: (Item) -> Hash32?) -> [Item] {
+        guard let capacity = links[peer.connection]?.capacity, capacity > 0 else { return items }
+        var (short, rest): ([Hash32], [Item]) = ([], [])
+        for item in items {
+            if short.count < capacity, let hash = eligibleHash(item) { short.append(hash) } else { rest.append(item) }
         }
         if !short.isEmpty, let message = links[peer.connection]?.announce(short) { outbox.append((message, peer)) }
         return rest

@@ -12,8 +12,8 @@ extension GossipPeer {
     mutating func nextTransactions(
         _ known: inout PeerKnowledge, _ pool: TransactionPool, mayPush: Bool, limit: Int, demoted: inout [Hash32],
         now: Instant
-    ) -> [Hash32] {
-        var hashes: [Hash32] = []
+    ) -> [PoolEntry] {
+        var entries: [PoolEntry] = []
         var bytes: Int = 0
         while bytes < EthLimits.packetBytes, let item = transactions.popFirst() {
             guard let (entry, predecessor) = pool.entryWithPredecessor(item.hash),
@@ -29,40 +29,40 @@ extension GossipPeer {
                 continue
             }
             // A message with the same transaction twice is a protocol violation.
-            guard known.insert(item.hash, column) || item.isRebroadcast && !hashes.contains(item.hash) else {
+            guard
+                known.insert(item.hash, column)
+                    || item.isRebroadcast && !entries.contains(where: { $0.hash == item.hash })
+            else {
                 continue
             }
-            hashes.append(item.hash)
+            entries.append(entry)
             bytes += entry.transaction.size
         }
-        return hashes
+        return entries
     }
 
-    /// Takes hashes from the peer's queue up to the size of a packet.
+    /// Takes up to one packet of announcements from the peer's queue.
     ///
-    /// - Returns: the hashes, and whether all of them are new transactions. Rebroadcasts and passes over the pool never use
+    /// - Returns: their transactions, and whether all of them are new. Rebroadcasts and passes over the pool never use
     ///   short IDs, so a rebroadcast also repairs a collision of IDs.
     mutating func nextAnnouncements(
         _ known: inout PeerKnowledge, _ pool: TransactionPool
-    ) -> (hashes: [Hash32], areNew: Bool) {
-        var hashes: [Hash32] = []
+    ) -> (entries: [PoolEntry], areNew: Bool) {
+        let maxCount = EthLimits.packetBytes / Hash32.byteCount
+        var entries: [PoolEntry] = []
+        entries.reserveCapacity(min(maxCount, announcements.count))
         var areNew: Bool = true
         let isInSync: Bool = sync != nil || needsSync
-        while hashes.count < EthLimits.packetBytes / Hash32.byteCount, let item = announcements.popFirst() {
-            guard pool.contains(item.hash) else { continue }
-            if window != nil, let entry = pool[item.hash], window?.admits(entry, of: pool) == false {
-                continue
-            }
+        while entries.count < maxCount, let item = announcements.popFirst() {
+            guard let (entry, predecessor) = pool.entryWithPredecessor(item.hash),
+                window?.admits(entry, of: pool) ?? true
+            else { continue }
             // The pass over the pool has yet to reach the sender's earlier transactions, and will announce this one after them.
-            if isInSync, let previous = pool.entryWithPredecessor(item.hash)?.predecessor,
-                known[previous, column] == .unknown
-            {
-                continue
-            }
+            if isInSync, let predecessor, known[predecessor, column] == .unknown { continue }
             guard known.insert(item.hash, column, as: .announced) || item.isRebroadcast else { continue }
-            hashes.append(item.hash)
+            entries.append(entry)
             areNew = areNew && item.isNew
         }
-        return (hashes, areNew)
+        return (entries, areNew)
     }
 }

@@ -1,18 +1,34 @@
 import StarlingDevP2P
 import StarlingPrimitives
 
-/// Groups peers that get the same list of hashes, so that each message is encoded and compressed once.
+/// Groups peers that get the same list of transactions, so that each message is encoded and compressed once.
 struct PacketGrouping {
-    private(set) var groups: [(hashes: [Hash32], receivers: [Peer])] = []
-    private var indices: [[Hash32]: Int] = [:]
+    private struct Packet: Hashable {
+        let entries: [PoolEntry]
 
-    mutating func add(_ hashes: [Hash32], to peer: Peer) {
-        guard !hashes.isEmpty else { return }
-        if let index = indices[hashes] {
+        static func == (left: Packet, right: Packet) -> Bool {
+            left.entries.count == right.entries.count
+                && left.entries.indices.allSatisfy { left.entries[$0].hash == right.entries[$0].hash }
+        }
+
+        /// Lists of the same length rarely have the same ends.
+        func hash(into hasher: inout Hasher) {
+            hasher.combine(entries.count)
+            hasher.combine(entries.first?.hash)
+            hasher.combine(entries.last?.hash)
+        }
+    }
+
+    private(set) var groups: [(entries: [PoolEntry], receivers: [Peer])] = []
+    private var indices: [Packet: Int] = [:]
+
+    mutating func add(_ entries: [PoolEntry], to peer: Peer) {
+        guard !entries.isEmpty else { return }
+        if let index = indices[Packet(entries: entries)] {
             groups[index].receivers.append(peer)
         } else {
-            indices[hashes] = groups.count
-            groups.append((hashes, [peer]))
+            indices[Packet(entries: entries)] = groups.count
+            groups.append((entries, [peer]))
         }
     }
 
@@ -22,7 +38,7 @@ struct PacketGrouping {
         var excess: [Hash32: Int] = [:]
         for hash in hashes { excess[hash, default: 0] += 1 }
         for group in groups {
-            for hash in group.hashes { excess[hash]? -= group.receivers.count }
+            for entry in group.entries { excess[entry.hash]? -= group.receivers.count }
         }
         return excess.values.contains { $0 > 0 }
     }

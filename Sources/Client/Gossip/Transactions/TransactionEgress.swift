@@ -263,19 +263,18 @@ struct TransactionEgress: Sendable {
         where !peers.states[index].transactions.isEmpty && isOpen(peers.states[index], now: now) {
             lastBroadcast = now
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].transactions.isEmpty {
-                let hashes = peers.states[index].nextTransactions(
+                let entries = peers.states[index].nextTransactions(
                     &peers.knowledge, pool, mayPush: availableUploadBytes > 0, limit: limits.queuePerPeer,
                     demoted: &demoted, now: now)
-                packets.add(hashes, to: peers.states[index].peer)
+                packets.add(entries, to: peers.states[index].peer)
             }
         }
         // A transaction that couldn't be pushed to most of the chosen peers spreads by announcements, so none may wait.
         if packets.isAnyOutnumbered(by: demoted) {
             for index in peers.states.indices { peers.states[index].announcements.release() }
         }
-        for (hashes, receivers) in packets.groups {
-            let items: [[UInt8]] = hashes.compactMap { pool[$0]?.transaction.rlp }
-            out.append(.send(.transactions(EncodedList(encoded: items)), to: receivers))
+        for (entries, receivers) in packets.groups {
+            out.append(.send(.transactions(EncodedList(encoded: entries.map(\.transaction.rlp))), to: receivers))
         }
     }
 
@@ -290,30 +289,29 @@ struct TransactionEgress: Sendable {
             let promptCount = peers.states[index].announcements.promptCount
             let peer: Peer = peers.states[index].peer
             for _ in 0..<limits.packetsPerBatch where !peers.states[index].announcements.isEmpty {
-                let (hashes, areNew) = peers.states[index].nextAnnouncements(&peers.knowledge, pool)
-                largest = max(largest, min(hashes.count, promptCount))
+                let (entries, areNew) = peers.states[index].nextAnnouncements(&peers.knowledge, pool)
+                largest = max(largest, min(entries.count, promptCount))
                 // A short ID saves bytes only if the transaction will probably arrive without a request.
-                let rest: [Hash32] = peers.shortIDs.announce(hashes, to: peer) {
-                    areNew && !isHurrying && pool[$0]?.isPushed == true
+                let rest: [PoolEntry] = peers.shortIDs.announce(entries, to: peer) {
+                    areNew && !isHurrying && $0.isPushed ? $0.hash : nil
                 }
                 packets.add(rest, to: peer)
             }
         }
         schedule.recordBatch(promptCount: largest, now: now)
-        for (hashes, receivers) in packets.groups { announce(hashes, to: receivers, pool, &out) }
+        for (entries, receivers) in packets.groups { announce(entries, to: receivers, &out) }
     }
 
-    /// Sends the `eth` announcement of those transactions that are still in the pool.
-    func announce(_ hashes: [Hash32], to receivers: [Peer], _ pool: TransactionPool, _ out: inout Actions) {
-        let transactions: [PooledTransaction] = hashes.compactMap { pool[$0]?.pooled }
-        guard !transactions.isEmpty else { return }
-        let hasBlobs: Bool = transactions.contains { $0.sidecar != nil }
+    /// Sends the `eth` announcement of transactions.
+    func announce(_ entries: [PoolEntry], to receivers: [Peer], _ out: inout Actions) {
+        guard !entries.isEmpty else { return }
+        let hasBlobs: Bool = entries.contains { $0.pooled.sidecar != nil }
         // The size of a blob transaction depends on the version.
         for withCells in hasBlobs ? [false, true] : [false] {
             let those: [Peer] = hasBlobs ? receivers.filter { EthVersion(of: $0).hasCells == withCells } : receivers
             guard let version = those.first.map({ EthVersion(of: $0) }) else { continue }
             let announcements: TransactionAnnouncements = TransactionAnnouncements(
-                entries: transactions.map { .init($0, version: version) }, cells: hasBlobs ? .all : .none)
+                entries: entries.map { .init($0.pooled, version: version) }, cells: hasBlobs ? .all : .none)
             out.append(.send(.newPooledTransactionHashes(announcements), to: those))
         }
     }

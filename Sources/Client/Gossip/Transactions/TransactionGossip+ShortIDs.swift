@@ -18,7 +18,7 @@ extension TransactionGossip {
         }
         switch outcome {
         case .held(let hashes): for hash in hashes { peers.record(hash, at: index) }
-        case .expand(let hashes): egress.announce(hashes, to: [peers.states[index].peer], pool, &actions)
+        case .expand(let all): egress.announce(all.compactMap { pool[$0] }, to: [peers.states[index].peer], &actions)
         case .violation: actions.append(.fault(.shortIDs, by: peer))
         }
     }
