@@ -100,10 +100,12 @@ struct NodeRun {
         defer { validators.cancel() }
         let allowlists = Allowlists(setup, of: service, logger: log.logger)
         var reporting: Task<Void, Never>?
+        var started: RunningNode?
         do {
             let content: TorrentNode? = try await start(service, store)
             faults?.attach(disk: store.limitRoom)
             let node: RunningNode = try await runningNode(service)
+            started = node
             let engine = try await startEngine(service, node)
             let metrics = try await startMetrics(service, node)
             let second = try await startWebSocket(service, node, allowlists)
@@ -111,11 +113,7 @@ struct NodeRun {
             let server = try await startRPC(service, node, allowlists)
             log.started(
                 setup, try await service.snapshot, rpc: server.url, engine: engine?.text, metrics: metrics?.url)
-            if let second { log.logger.info("WebSocket on \(second.url)") }
-            transports.log(to: log.logger)
-            if let content { log.logger.info("BitTorrent on \(content.portsText)") }
-            if network.isPublic, let warning = DebugBuild.warning { log.logger.warning("\(warning)") }
-            if let warning = setup.baseFeeWarning(ChainStore(store)) { log.logger.warning("\(warning)") }
+            logDetails(webSocket: second?.url, transports, content, store)
             // Events since the start are logged after the lines that describe the node.
             reporting = Task { await report(events, store) }
             let tasks: [Task<Void, Never>?] = try await startWatches(service, node, allowlists)
@@ -127,9 +125,11 @@ struct NodeRun {
             log.stopping()
             sharing?.cancel()
             await sharing?.value
+            await node.awaitPool()
             for case let server? in [engine?.server, second?.server, server.server] { await server.stop() }
             await metrics?.close()
         } catch {
+            await started?.awaitPool()
             await service.stop()
             if reporting == nil { await report(events, store) }
             // The failure of the database is in the log already.
@@ -139,6 +139,17 @@ struct NodeRun {
         await reporting?.value
         log.stopped()
         if hasFailed(store) { throw ExitCode.failure }
+    }
+
+    /// Logs what follows the summary of a started node.
+    private func logDetails(
+        webSocket: String?, _ transports: NodeTransports, _ content: TorrentNode?, _ store: RocksStore
+    ) {
+        if let webSocket { log.logger.info("WebSocket on \(webSocket)") }
+        transports.log(to: log.logger)
+        if let content { log.logger.info("BitTorrent on \(content.portsText)") }
+        if network.isPublic, let warning = DebugBuild.warning { log.logger.warning("\(warning)") }
+        if let warning = setup.baseFeeWarning(ChainStore(store)) { log.logger.warning("\(warning)") }
     }
 
     /// Registers the node's protocols, and starts it. Returns its BitTorrent client, if it has one.
@@ -265,7 +276,7 @@ struct NodeRun {
             faults?.isTemporary == true
             ? TransactionJournal(temporary: setup.transactionFile, logger: log.logger)
             : TransactionJournal(path: setup.transactionFile, logger: log.logger)
-        var node: RunningNode = try await RunningNode(service, databaseFolder: setup.chainFolder, journal: journal)
+        var node: RunningNode = try await RunningNode(service, databaseFolder: setup.chainFolder, restoring: journal)
         node.profile.isAlone = faults?.isAlone ?? false
         if let faults {
             node.profile.slotSeconds = faults.board.slotSeconds

@@ -206,6 +206,40 @@ struct TransactionJournalTests {
         #expect(await journal.transactions().isEmpty)
     }
 
+    @Test("a transaction that is written during a restore deletes none that has yet to be restored")
+    func writeDuringRestore() async throws {
+        try await Self.journal(path).append(Array(all[..<3]), pooled: none)
+        // The second write exceeds half of this size, which would start a rotation.
+        let journal = Self.journal(path, maxBytes: 8 * (2 * all[0].size + 1))
+        try await journal.restore(pooled: { keeping($0) }) { [all, none] restored in
+            #expect(restored == Array(all[..<3]))
+            for transaction in all[3...] { try await journal.append([transaction], pooled: none) }
+        }
+        #expect(await Self.journal(path).transactions() == all)
+    }
+
+    @Test("while the pool is being restored, its readers and new submissions wait", .timeLimit(.minutes(1)))
+    func readsDuringRestore() async throws {
+        let stored = (0..<60 as Range<UInt64>).map { PooledTransaction(EthMethodTests.transfer(nonce: $0)) }
+        let last = stored[59]
+        let sender = try last.transaction.sender()
+        let reads: [@Sendable (RunningNode) async -> Bool] = [
+            { await $0.nextNonce(of: sender) == 60 }, { await $0.pooledTransaction(last.hash) != nil },
+            { await $0.status(of: last.hash) != nil }, { await $0.candidates().count == 60 },
+            { await $0.pool().pending.first?.transactions.count == 60 },
+            { await (try? $0.submit(last)) == nil },
+        ]
+        try await Self.journal(path).append(stored, pooled: none)
+        for (index, read) in reads.enumerated() {
+            let service = try RunningNodeTests.service(0, isSealing: false)
+            try await service.start()
+            let node = try await RunningNode(service, databaseFolder: nil, restoring: Self.journal(path))
+            #expect(await read(node), "read \(index)")
+            await node.awaitPool()
+            await service.stop()
+        }
+    }
+
     @Test(
         "after a restart the pool has what wasn't mined, and the file keeps the rest until it is final",
         .timeLimit(.minutes(1)))

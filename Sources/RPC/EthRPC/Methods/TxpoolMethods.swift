@@ -10,6 +10,7 @@ extension RPCMethod {
             "txpool_status", [],
             "Returns the number of pending and queued transactions, and of `parked` ones if there are any."
         ) { (context, _) async throws(RPCError) in
+            await context.node.awaitPool()
             let chain: ChainSnapshot = try await context.snapshot().chain
             let counts: [(String, Int)] =
                 [("pending", chain.status.pendingCount), ("queued", chain.status.queuedCount)]

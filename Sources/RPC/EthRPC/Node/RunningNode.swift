@@ -22,6 +22,8 @@ public struct RunningNode: Sendable {
     package let service: NodeService
     private let journal: TransactionJournal?
     private let checker: SubmissionChecker
+    /// Resubmits the journal's transactions; nil without a journal.
+    private var restoration: Task<Void, any Error>?
 
     /// - Parameters:
     ///   - service: a started node.
@@ -32,6 +34,12 @@ public struct RunningNode: Sendable {
     ///   chain can't be read.
     public init(_ service: NodeService, databaseFolder: String? = nil, journal: TransactionJournal? = nil) async throws
     {
+        try await self.init(service, databaseFolder: databaseFolder, restoring: journal)
+        try await restoration?.value
+    }
+
+    /// Returns while the journal's transactions are still being resubmitted. Call `awaitPool` before you stop the node.
+    package init(_ service: NodeService, databaseFolder: String?, restoring journal: TransactionJournal?) async throws {
         self.journal = journal
         self.service = service
         let (store, configuration) = try await service.chain { ($0.chainStore, $0.configuration) }
@@ -60,8 +68,7 @@ public struct RunningNode: Sendable {
         Task { [pooled] in
             for await report in reports { await journal.append(report, pooled: pooled) }
         }
-        try await service.restore(await journal.transactions())
-        await journal.rotate(pooled)
+        restoration = Task { [pooled] in try await journal.restore(pooled: pooled) { try await service.restore($0) } }
     }
 
     /// Creates the access to a development chain's node.
@@ -71,6 +78,12 @@ public struct RunningNode: Sendable {
     }
 
     private var pooled: TransactionJournal.Pooled { service.journalQuery { $0.keeps($1) } }
+
+    /// Reads the complete pool; nil if the node isn't running.
+    private func readPool<Value: Sendable>(_ body: @Sendable (EthNode) -> Value) async -> Value? {
+        await awaitPool()
+        return try? await service.chain(body)
+    }
 }
 
 extension RunningNode: NodeAccess {
@@ -81,6 +94,8 @@ extension RunningNode: NodeAccess {
         return snapshot
     }
 
+    package func awaitPool() async { _ = await restoration?.result }
+
     package func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32 {
         try await submit(all: [transaction], budget: nil)[0].get()
     }
@@ -89,6 +104,7 @@ extension RunningNode: NodeAccess {
         all transactions: [PooledTransaction], budget: InlineBudget?
     ) async -> [Result<Hash32, RPCError>] {
         if let development { return await development.submit(all: transactions) }
+        await awaitPool()
         do throws(JournalError) { try await journal?.checkSpace(for: transactions, pooled: pooled) } catch {
             // A transaction that the node has already may be mined, so its sender must not take it for refused.
             let kept: [Hash32: Hash32] = await pooled(transactions.map(\.hash))
@@ -133,12 +149,12 @@ extension RunningNode: NodeAccess {
     }
 
     package func pooledTransaction(_ hash: Hash32) async -> Transaction? {
-        (try? await service.chain { PoolView(of: $0).transaction(hash) }) ?? nil
+        await readPool { PoolView(of: $0).transaction(hash) } ?? nil
     }
 
     package func status(of hash: Hash32) async -> TransactionStatus? {
-        if let status = try? await service.chain({ PoolView(of: $0).status(of: hash) }) { return status }
-        return journal?.outcome(of: hash)
+        let status: TransactionStatus? = await readPool { PoolView(of: $0).status(of: hash) } ?? nil
+        return status ?? journal?.outcome(of: hash)
     }
 
     package func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob] {
@@ -146,16 +162,15 @@ extension RunningNode: NodeAccess {
     }
 
     package func minedWithSidecars() async -> [PooledTransaction] {
-        (try? await service.chain { PoolView(of: $0).minedWithSidecars }) ?? []
+        await readPool { PoolView(of: $0).minedWithSidecars } ?? []
     }
 
     package func nextNonce(of address: Address) async -> UInt64? {
-        (try? await service.chain { PoolView(of: $0).nextNonce(of: address) }) ?? nil
+        await readPool { PoolView(of: $0).nextNonce(of: address) } ?? nil
     }
 
     package func pool() async -> PoolContent {
-        let content = try? await service.chain { PoolContent(PoolView(of: $0)) }
-        return content ?? PoolContent(pending: [], queued: [])
+        await readPool { PoolContent(PoolView(of: $0)) } ?? PoolContent(pending: [], queued: [])
     }
 
     package func followChain(_ changed: @Sendable () -> Void) async {
@@ -163,7 +178,7 @@ extension RunningNode: NodeAccess {
     }
 
     package func readyTransactions(after count: UInt64?) async -> ReadyTransactions {
-        (try? await service.chain { ReadyTransactions(of: $0, after: count) }) ?? ReadyTransactions(count: count ?? 0)
+        await readPool { ReadyTransactions(of: $0, after: count) } ?? ReadyTransactions(count: count ?? 0)
     }
 
     package func awaitReadyTransactions(after count: UInt64) async {
@@ -182,12 +197,11 @@ extension RunningNode: NodeAccess {
     }
 
     package func pool(of sender: Address) async -> PoolContent {
-        let content = try? await service.chain { PoolContent(PoolView(of: $0), of: sender) }
-        return content ?? PoolContent(pending: [], queued: [])
+        await readPool { PoolContent(PoolView(of: $0), of: sender) } ?? PoolContent(pending: [], queued: [])
     }
 
     package func candidates() async -> [Transaction] {
-        (try? await service.chain { $0.candidates.map(\.transaction) }) ?? []
+        await readPool { $0.candidates.map(\.transaction) } ?? []
     }
 
     package func badBlocks() async -> [Block] { (try? await service.chain { $0.badBlocks }) ?? [] }

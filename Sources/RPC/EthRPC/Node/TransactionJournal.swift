@@ -54,6 +54,8 @@ public actor TransactionJournal {
     private var lastQuery: UInt64 = 0
     /// The number of rewrites in progress.
     private var rotations: Int = 0
+    /// Whether the node has yet to get some of the file's transactions, which a rotation would therefore delete.
+    private var isRestoring: Bool = false
     private let commit: GroupCommit
     private let pause: @Sendable () async -> Void
 
@@ -101,6 +103,16 @@ public actor TransactionJournal {
             logger.warning("\(path) can't be read, so its transactions aren't restored: \(error.localizedDescription)")
             return []
         }
+    }
+
+    /// Passes the file's transactions to `resubmit`, and then rotates it.
+    func restore(
+        pooled: @escaping Pooled, _ resubmit: @Sendable ([PooledTransaction]) async throws -> Void
+    ) async rethrows {
+        isRestoring = true
+        try await resubmit(transactions())
+        isRestoring = false
+        await rotate(pooled)
     }
 
     /// The status of a transaction that was replaced or dropped, even before the last restart.
@@ -270,7 +282,7 @@ public actor TransactionJournal {
         let isFull: Bool = bytes + size > maxBytes || !hasSpace(for: size)
         guard isFull || bytes + size > bytesKept + min(maxBytes / 2, max(bytesKept, 8 << 20)) else { return }
         // Concurrent requests reach the threshold together, and one rewrite serves them all.
-        guard rotations == 0 || bytes + size > maxBytes else { return }
+        guard !isRestoring, rotations == 0 || bytes + size > maxBytes else { return }
         if isFull, let lines, !lines.isEmpty {
             // Sample the entries first: if the node keeps them all, a rewrite frees nothing, and every call would
             // repeat it.

@@ -28,6 +28,10 @@ package protocol NodeAccess: Sendable {
     /// Returns a snapshot of the node and its chain.
     func snapshot() async throws(RPCError) -> NodeSnapshot
 
+    /// Returns once the pool has the local transactions from before a restart. The methods below that use the pool wait for this
+    /// too, except `pooledBlobs`, because a consensus client can't wait.
+    func awaitPool() async
+
     /// Adds a transaction to the pool, which sends it to the peers.
     ///
     /// - Throws: the pool's reason for rejecting it, as an error for the client.

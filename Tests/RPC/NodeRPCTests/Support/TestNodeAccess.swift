@@ -12,6 +12,7 @@ import StarlingRuntime
 protocol TestNodeAccess: NodeAccess {}
 
 extension TestNodeAccess {
+    func awaitPool() async {}
     func candidates() async -> [Transaction] { await pool().pending.flatMap(\.transactions) }
     func minedWithSidecars() async -> [PooledTransaction] { [] }
 
