@@ -23,6 +23,7 @@ import gossiping
 import heavy_blocks
 import importing
 import indexing
+import pooling
 import propagation
 import reading
 import serving
@@ -38,7 +39,7 @@ RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
 CHART = ROOT / "docs/images/propagation.svg"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
 ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "gossip", "import", "cluster"]
-ROWS += ["busy", "growth", "large", "heavy", "traces", "validator", "propagation", "drawn", "distant-sync"]
+ROWS += ["busy", "growth", "large", "heavy", "traces", "validator", "propagation", "drawn", "distant-sync", "pool"]
 
 
 @dataclass(frozen=True)
@@ -76,7 +77,7 @@ class Comparison:
         groups += [(["rpc"], self.rpc), (["gossip"], self.gossip), (["import"], self.imports), (["cluster"], self.cluster)]
         groups += [(["busy"], self.busy), (["growth"], self.growth), (["traces"], self.traces)]
         groups += [(["large", "heavy"], self.large_state), (["validator"], self.validator), (["propagation"], self.propagation)]
-        groups += [(["drawn"], self.drawn), (["distant-sync"], self.distant_sync)]
+        groups += [(["drawn"], self.drawn), (["distant-sync"], self.distant_sync), (["pool"], self.pool)]
         for names, rows in groups:
             if set(names) & set(self.rows):
                 yield from rows()
@@ -250,6 +251,30 @@ class Comparison:
         for number in self.rounds[1:]:
             sent.add(OURS, self.gossip_turn(OURS, 200, number, has_txids=True).sent_bytes)
         yield sent
+
+    def pool(self) -> Iterator[Figure]:
+        """go-ethereum doesn't keep these transactions across a restart, so only Starling restarts."""
+        count = self.count(50_000)
+        cost = Figure("pool", f"announcing a pool of {count:,} to a new peer", least_ratio=1.5)
+        answer = Figure("pool", f"a restart with a pool of {count:,}, until the Engine API answers", most=1)
+        complete = Figure("pool", f"a restart with a pool of {count:,}, until the pool is complete")
+        with ExitStack() as stack:
+            nodes = {title: stack.enter_context(one.node()) for title, one in self.contenders.items()}
+            for node in nodes.values():
+                pooling.fill(node, count)
+            settle(*nodes.values())
+
+            def turn(title: str, _: int) -> Turn:
+                cpu, announced = pooling.announce(nodes[title])
+                assert announced == count or title == GETH, f"{title} announces {announced} of {count} transactions"
+                progress(f"{title} has announced {announced:,} transactions")
+                return Turn(cpu)
+
+            yield in_turns(cost, self.titles, self.rounds[1:4], turn)
+            for title, _ in itertools.product((one for one in self.titles if one != GETH), self.rounds[1:4]):
+                for figure, seconds in zip((answer, complete), pooling.restart(nodes[title], count), strict=True):
+                    figure.add(title, seconds)
+        yield from (answer, complete)
 
     def imports(self) -> Iterator[Figure]:
         """Each of eight turns imports the next eighth of the chain."""
