@@ -26,16 +26,18 @@ final class ConnectionInbox: Sendable {
 
     /// Far below the limit of an `IngressGauge`, so that deferred events never stop a connection from reading.
     static let maxDeferredWeight: Int = 32_768
+    private static let reportWeight: Int = 64
 
     private let state = Mutex(State())
 
     /// Appends a report. Returns true if the caller must schedule a `drain`.
     ///
-    /// - Parameter mayWait: whether these events can wait for a `drain` that has another cause.
+    /// - Parameter mayWait: whether the report can wait for a `drain` that has another cause.
     func append(_ report: Report, of connection: ConnectionHandler, mayWait: Bool = false) -> Bool {
         state.withLock { state in
             state.entries.append((connection, report))
-            if mayWait, case .events(_, let weight) = report {
+            if mayWait {
+                let weight = if case .events(_, let weight) = report { weight } else { Self.reportWeight }
                 state.deferredWeight += weight
                 if state.deferredWeight < Self.maxDeferredWeight { return false }
             }

@@ -22,7 +22,8 @@ extension NodeDriver: ConnectionOwner {
     func connection(_ connection: ConnectionHandler, wrote bytes: Int) { enqueue(.written(bytes), of: connection) }
 
     func connection(_ connection: ConnectionHandler, measured arrival: Arrival) {
-        enqueue(.arrived(arrival), of: connection)
+        // The events of whole messages follow, and decide whether to wake the home loop.
+        enqueue(.arrived(arrival), of: connection, mayWait: !arrival.isPartial)
     }
 
     func connectionClosed(_ connection: ConnectionHandler) { enqueue(.closed, of: connection) }
