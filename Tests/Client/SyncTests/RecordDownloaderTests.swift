@@ -343,8 +343,8 @@ struct RecordDownloaderTests {
         #expect(checks == 16)
     }
 
-    @Test("paused backfill stores only what the workers already have, and later gets the rest")
-    func pausedBackfill() throws {
+    @Test("on a low disk, paused backfill stores only what the workers already have", arguments: [true, false])
+    func pausedBackfill(isDiskLow: Bool) throws {
         let records = try Records((1...400).map { [receipt($0)] })
         var downloader = Standalone(records: .receipts, order: .newestFirst)
         func storedCount() throws -> Int {
@@ -355,10 +355,12 @@ struct RecordDownloaderTests {
         let requests = step(&downloader, records, now: now).requests
         try #require(requests.count == 10)
         for request in requests.prefix(7) { try answer(request, &downloader, records, now: now) }
+        downloader.downloader.isDiskLow = isDiskLow
         downloader.wantedChanged(to: WantedBlocks(last: 0), changed: .max - 1, now: now)
         for request in requests.suffix(3) { try answer(request, &downloader, records, now: now) }
         #expect(runUntilIdle(&downloader, records).isEmpty)
-        #expect(try storedCount() == 2 * 16)
+        #expect(try storedCount() == (isDiskLow ? 2 : 10) * 16)
+        downloader.downloader.isDiskLow = false
         downloader.wantedChanged(to: WantedBlocks(last: 400), changed: .max - 1, now: now)
         #expect(runUntilIdle(&downloader, records).isEmpty)
         #expect(try storedCount() == 400)
@@ -391,7 +393,7 @@ struct RecordDownloaderTests {
             requests = step(&downloader, records, now: time).requests
             most = max(most, holders().count)
         }
-        #expect((16...17).contains(most))
+        #expect(most == 16)
     }
 
     @Test("resumes after the disk was full", arguments: ["look-up", "receipts"])

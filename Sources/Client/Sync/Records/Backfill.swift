@@ -89,6 +89,7 @@ package struct Backfill: Sendable {
     /// Stops the download of access lists while the disk is low. The plan stops that of bodies and receipts.
     package mutating func setDiskLow(_ isLow: Bool, _ downloads: inout Downloads, now: Instant) {
         isDiskLow = isLow
+        for kind in Downloads.recordKinds where kind.isBackfill { downloads.records[kind].isDiskLow = isLow }
         guard isLow else { return }
         downloads.records[.oldAccessLists].wantedChanged(
             to: WantedBlocks(first: 1, last: 0), changed: Self.top, now: now, &downloads.scheduler)

@@ -65,6 +65,8 @@ package struct RecordDownloader: Sendable {
     private var isLookingUp = false
     /// Whether the chain was reorganized during the running look-up, whose result is then discarded.
     private var isLookUpStale = false
+    /// Whether a pause discards the responses that no worker has yet.
+    var isDiskLow: Bool = false
     /// When to resume after a disk error.
     private(set) var resumesAt: Instant?
     private var outbox = Outbox<Action>()
@@ -144,7 +146,7 @@ package struct RecordDownloader: Sendable {
     }
 
     private mutating func startChecks() {
-        if lane.isBackfill, wanted.count == 0 { waitingChecks.removeAll() }
+        if isDiskLow, wanted.count == 0 { waitingChecks.removeAll() }
         while !lane.isBackfill || checking < Self.maxBackfillChecks, let task = waitingChecks.popFirst() {
             checking += 1
             outbox.append(.run(task))
@@ -195,7 +197,8 @@ package struct RecordDownloader: Sendable {
         outbox.append(.credit(.usefulResponse, to: request.peer, bytes: checked.byteCount, latency: request.latency))
         // Only the same peer can continue partial receipts. The continuation takes the place of its request, so only memory limits it.
         guard let partial = checked.partial, let offer = scheduler.peers[request.peer.connection]?.offer(lane),
-            hasRoomForPartial(offer, now, scheduler), (urgent + missing).contains(where: { $0.block == partial.block })
+            (urgent + missing).contains(where: { $0.block == partial.block }),
+            makeRoomForPartial(offer, now, &scheduler)
         else { return }
         let id = send(Request(blocks: [partial.block], partial: partial, sentAt: now), offer, &scheduler)
         update { if $0.block == partial.block, $0.request == nil { $0.request = id } }
@@ -233,14 +236,19 @@ package struct RecordDownloader: Sendable {
             < scheduler.lanes[lane.rawValue].policy.maxCount
     }
 
-    /// Whether memory allows keeping another block's partial receipts until their rest arrives.
-    private func hasRoomForPartial(_ offer: DownloadOffer, _ now: Instant, _ scheduler: DownloadScheduler) -> Bool {
-        let holders = scheduler.pending.filter { request in
-            guard request.kind == lane, case .records(let content) = request.content else { return false }
+    /// Returns whether memory allows keeping another block's partial receipts until their rest arrives. At the limit, those of
+    /// the fastest peer displace the ones that have waited longest, so that other peers can't keep it from working.
+    private func makeRoomForPartial(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler)
+        -> Bool
+    {
+        let holders = scheduler.pending.indices.filter { [pending = scheduler.pending] index in
+            guard pending[index].kind == lane, case .records(let content) = pending[index].content else { return false }
             return content.partial != nil
         }
-        return holders.count < scheduler.lanes[lane.rawValue].policy.maxCount
-            || !holders.contains { $0.peer == offer.peer } && scheduler.isFastest(offer, now: now)
+        guard holders.count >= scheduler.lanes[lane.rawValue].policy.maxCount else { return true }
+        guard scheduler.isFastest(offer, now: now), let oldest = holders.first else { return false }
+        scheduler.giveUp(at: oldest, isTimeout: false, now: now)
+        return true
     }
 
     private mutating func update(_ change: (inout Missing) -> Void) {

@@ -19,7 +19,7 @@ struct DownloadPeer: Sendable {
     var responses: ResponseRecord?
     /// The latest requests that have timed out, oldest first.
     var expired: [DownloadRequest] = []
-    /// The ID of the last request that was dropped from `expired`.
+    /// The highest ID of a request whose response may still come, but isn't in `expired`.
     var lastForgotten: UInt64 = 0
 
     subscript(kind: DownloadKind) -> PeerPerformance {
@@ -65,6 +65,8 @@ struct DownloadPeer: Sendable {
     /// Keeps a request that has timed out, for a late response.
     mutating func remember(_ request: DownloadRequest) {
         expired.append(request)
-        if expired.count > Self.maxExpired { lastForgotten = max(lastForgotten, expired.removeFirst().id) }
+        if expired.count > Self.maxExpired { forget(expired.removeFirst()) }
     }
+
+    mutating func forget(_ request: DownloadRequest) { lastForgotten = max(lastForgotten, request.id) }
 }

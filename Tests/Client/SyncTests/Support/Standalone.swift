@@ -86,7 +86,7 @@ extension Standalone<TrustedHeaders> {
 
     mutating func peerJoined(_ peer: Peer, latest: UInt64?, now: Instant) {
         scheduler.add(eth: peer)
-        scheduler.setLatest(latest, of: peer)
+        scheduler.peers[peer.connection]?.latest = latest
         downloader.proceed(now, &scheduler)
     }
 
