@@ -148,6 +148,15 @@ private struct LocalPool {
         #expect(node.local.isActive(blob.hash) != isFinal)
     }
 
+    @Test func aTransactionThatIsMinedWhileItIsBeingRestoredKeepsItsSidecar() throws {
+        var node = LocalPool()
+        let blob = try wallet.blobs(0)
+        node.local.track(blob.transaction, sender: nil, now: node.now)
+        node.newHead(mined: [blob.transaction], finalized: 6)
+        node.local.noteMined(blob, block: 7)
+        #expect(node.local.reclaim([blob.transaction], now: node.now) == [blob])
+    }
+
     @Test func submissionsAreRefusedWhileTheirSendersShareIsParked() throws {
         var node = LocalPool()
         let data = [UInt8](repeating: 0, count: 130_000)

@@ -165,7 +165,9 @@ extension Transactions {
             if error == .alreadyKnown { local.track(transaction, sender: nil, now: node.now) }
             let isKept = error.isTemporary && local.parked[transaction.hash] != nil
             return submissions.reply(.failure(isKept ? .alreadyKnown : error), at: index, of: ticket, &node)
-        case .journal(let ticket, let index): submissions.reply(.failure(error), at: index, of: ticket, &node)
+        case .journal(let ticket, let index):
+            submissions.reply(.failure(error), at: index, of: ticket, &node)
+            if case .mined(let block)? = verdict { return local.noteMined(entry.transaction, block: block) }
         case .reorganization, .unchecked: break
         }
         if entry.origin.peer == nil, local.isActive(transaction.hash) {
@@ -185,7 +187,6 @@ extension LocalTransactions {
     fileprivate mutating func handleRejection(
         of pooled: PooledTransaction, _ error: PoolError, _ verdict: AdmissionVerdict?, sender: Address?
     ) {
-        if case .mined(let block)? = verdict { return noteMined(pooled, block: block) }
         guard error != .alreadyKnown else { return }
         let sender = sender ?? (try? pooled.transaction.sender())
         if case .candidate(let candidate)? = verdict {

@@ -234,10 +234,11 @@ package struct LocalTransactions: Sendable {
         }
     }
 
-    /// Notes that an active transaction was found in the chain.
+    /// Notes that a restored transaction was found in the chain. If its block came during the restore, only the sidecar is new.
     package mutating func noteMined(_ pooled: PooledTransaction, block: UInt64) {
-        guard active.removeValue(forKey: pooled.hash) != nil else { return }
-        mined.addLocal(pooled.hash, block: block, bytes: pooled.size)
+        if active.removeValue(forKey: pooled.hash) != nil {
+            mined.addLocal(pooled.hash, block: block, bytes: pooled.size)
+        }
         mined.addSidecar(of: pooled, block: block)
     }
 
