@@ -3,7 +3,7 @@ import StarlingEthWire
 /// How long the node waits for a push after it has heard of a transaction.
 ///
 /// The wait doubles when a push overtakes a request, and shrinks slowly when a request was needed. So about one request in six
-/// is wasted, and a node whose peers only announce doesn't wait at all. Peers can't make it longer than `arrivalWait`.
+/// is wasted, and a busy node whose peers only announce doesn't wait at all. Peers can't make it longer than `arrivalWait`.
 struct PushDelay: Sendable {
     private let limits: TransactionGossipLimits
     private(set) var wait: Duration = .zero

@@ -29,7 +29,7 @@ struct TransactionFetcher: Sendable {
     /// The keys of `sources`, ascending.
     private var order: [ConnectionID] = []
     private var flights: [ConnectionID: TransactionRequest] = [:]
-    /// Hashes that may still be pushed, with the end of their `pushDelay`.
+    /// Hashes that may still be pushed, with the end of their `pushDelay`. None overtakes another, which keeps nonces in order.
     private var waiting = Deque<(hash: Hash32, due: Instant)>()
     /// Blob transactions of which too few cells were announced, with the time at which they are given up.
     private var incomplete: Deque<(hash: Hash32, due: Instant)> = []
@@ -100,8 +100,8 @@ struct TransactionFetcher: Sendable {
             sendsCells: offer.isBlob && EthVersion(of: peer).hasCells)
         if wanted[entry.hash]?.announcers.append(announcer) == nil {
             var new = Wanted(stage: isBeingChecked ? .checking : .queued, announcers: [announcer])
-            // A transaction that the peer has offered before won't be pushed again.
             let delay = pushDelay.wait(forBytes: entry.size, roundTrip: roundTrip)
+            // A transaction that the peer has offered before won't be pushed again.
             if mayWait, delay > .zero, offer.isStated, !offer.isBlob, waits(entry, from: connection, now: now) {
                 new.stage = .waiting
                 waiting.append((entry.hash, now + delay))

@@ -22,7 +22,7 @@ extension NodeDriver: ConnectionOwner {
     func connection(_ connection: ConnectionHandler, wrote bytes: Int) { enqueue(.written(bytes), of: connection) }
 
     func connection(_ connection: ConnectionHandler, measured arrival: Arrival) {
-        // The events of whole messages follow, and decide whether to wake the home loop.
+        // Only a slow message's progress is urgent. The events of whole messages wake the home loop if they need to.
         enqueue(.arrived(arrival), of: connection, mayWait: !arrival.isPartial)
     }
 
