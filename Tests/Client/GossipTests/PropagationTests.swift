@@ -41,6 +41,14 @@ import Testing
         #expect(Set(chosen).count == 8 && chosen.count { $0 == 0 } == 250)
     }
 
+    @Test(arguments: [(3, 120, 1.0...1), (3, 4_000, 0.55...0.68), (12, 120, 0.3...0.36)])
+    func onlySmallTransactionsAmongFewPeersAreFlooded(count: Int, bytes: Int, share: ClosedRange<Double>) {
+        let choice = PushChoice(hash: SipHash(key: (1, 2)), localID: makePeer(0).id)
+        let peers = (1..<UInt64(count)).map { (id: makePeer($0).id, roundTrip: Duration.milliseconds($0)) }
+        let chosen = (0..<250).flatMap { choice.nearest(peers, of: count, topic: [$0], bytes: bytes) }
+        #expect(share.contains(Double(chosen.count) / Double(250 * peers.count)))
+    }
+
     @Test func pushesCoverTheNetwork() {
         #expect([0, 1, 3, 6, 20, 50, 100].map(PushChoice.coveringCount) == [0, 1, 3, 5, 6, 7, 10])
     }

@@ -44,7 +44,8 @@ struct PushChoice: Sendable {
     ) -> [Int] {
         guard lacking.count < count else { return Array(lacking.indices) }
         var random = NodeRandom(seed: hash.hash([3], localID, topic))
-        let share = 0.9 * Double(Self.count(of: count)) / Double(count) + Self.cheapBytes / Double(max(1, bytes))
+        let extraShare = Self.cheapBytes / Double(count * count * max(1, bytes))
+        let share = 0.9 * Double(Self.count(of: count)) / Double(count) + extraShare
         let pushes = min(lacking.count, Int(share * Double(lacking.count) + .random(in: 0..<1, using: &random)))
         var order = lacking.indices.shuffled(using: &random).sorted { lacking[$0].roundTrip < lacking[$1].roundTrip }
         if pushes > 0, pushes < order.count, Int.random(in: 0..<3, using: &random) == 0 {
@@ -53,8 +54,9 @@ struct PushChoice: Sendable {
         return Array(order.prefix(pushes))
     }
 
-    /// The bytes that `nearest` spends on further pushes, for each peer that lacks a transaction.
-    private static let cheapBytes: Double = 10
+    /// Divided by the square of the number of peers, the bytes that `nearest` spends on further pushes for each peer that lacks a
+    /// transaction. With few peers, an announcement more often leads to a request, which costs more than the push would have.
+    private static let cheapBytes: Double = 450
 
     /// Returns a keyed hash of a peer's ID, independent of any topic.
     func rank(of id: NodeID) -> UInt64 { hash.hash([2], localID, id.bytes) }
