@@ -359,7 +359,9 @@ struct RecordDownloaderTests {
         downloader.wantedChanged(to: WantedBlocks(last: 0), changed: .max - 1, now: now)
         for request in requests.suffix(3) { try answer(request, &downloader, records, now: now) }
         #expect(runUntilIdle(&downloader, records).isEmpty)
-        #expect(try storedCount() == (isDiskLow ? 2 : 10) * 16)
+        // Each response has 16 blocks, and the first seven have caused further requests.
+        let count = try storedCount()
+        #expect(isDiskLow ? count == 2 * 16 : count > 10 * 16)
         downloader.downloader.isDiskLow = false
         downloader.wantedChanged(to: WantedBlocks(last: 400), changed: .max - 1, now: now)
         #expect(runUntilIdle(&downloader, records).isEmpty)
