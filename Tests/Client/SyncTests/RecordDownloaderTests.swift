@@ -368,34 +368,32 @@ struct RecordDownloaderTests {
         #expect(try storedCount() == 400)
     }
 
-    @Test("only a limited number of blocks' partial receipts is kept") func partialReceiptsAreLimited() throws {
+    @Test("each peer may continue one block's receipts, earns nothing by parts, and holds none after a timeout")
+    func partialReceiptsAreShared() throws {
         let records = try Records((1...1_000).map { [receipt($0), receipt($0 + 1_000)] })
         var downloader = Standalone(records: .receipts)
         for number: UInt64 in 1...40 { downloader.peerJoined(peer(number), now: now) }
         downloader.wantedChanged(to: WantedBlocks(last: 1_000), now: now)
-        var requests = step(&downloader, records, now: now).requests
-        func holders() -> [UInt64] {
-            downloader.scheduler.pending.filter {
-                if case .records(let content) = $0.content { content.partial != nil } else { false }
-            }.map(\.id)
-        }
-        var most = 0
-        // Each peer begins a block, and never continues it.
-        for turn in 1...200 {
+        _ = step(&downloader, records, now: now)
+        var senders: Set<ConnectionID> = []
+        // Each peer begins blocks, and never continues them.
+        for turn in 1...80 {
             let time = now + .milliseconds(100 * turn)
             downloader.deadlineReached(now: time)
-            for (message, peer) in requests where !holders().contains(message.requestID ?? 0) {
-                guard let request = downloader.scheduler.pending.first(where: { $0.id == message.requestID }),
-                    case .records(let content) = request.content
-                else { continue }
-                var part = EncodedReceipts([[receipt(content.blocks[0].number)]], form: .withoutBloom)
+            for request in downloader.scheduler.pending where !request.content.hasPartialReceipts {
+                var part = EncodedReceipts([[receipt(1)]], form: .withoutBloom)
                 part.isLastIncomplete = true
-                downloader.received(.receipts(part), requestID: request.id, from: peer, now: time)
+                downloader.received(.receipts(part), requestID: request.id, from: request.peer, now: time)
+                senders.insert(request.peer.connection)
             }
-            requests = step(&downloader, records, now: time).requests
-            most = max(most, holders().count)
+            _ = step(&downloader, records, now: time)
+            let holders = downloader.scheduler.pending.filter(\.content.hasPartialReceipts).map(\.peer.connection)
+            #expect(Set(holders) == senders && holders.count < 16 + senders.count)
         }
-        #expect(most == 16)
+        #expect(senders.count > 16 && !downloader.scheduler.peers.values.contains { $0[.receipts].isProven })
+        downloader.deadlineReached(now: now + .seconds(30))
+        #expect(step(&downloader, records, now: now + .seconds(30)).offences.contains(.requestTimeout))
+        #expect(!downloader.scheduler.peers.values.flatMap(\.expired).contains(where: \.content.hasPartialReceipts))
     }
 
     @Test("resumes after the disk was full", arguments: ["look-up", "receipts"])

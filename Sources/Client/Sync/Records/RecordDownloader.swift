@@ -192,13 +192,18 @@ package struct RecordDownloader: Sendable {
         guard checked.isValid, !stored.isEmpty || checked.partial != nil else {
             return reject(request, as: checked.isValid ? nil : .invalidResponse, now, &scheduler)
         }
-        let share = Double(max(1, stored.count)) / Double(content.blocks.count)
-        scheduler.finish(request, .delivered(bytes: checked.byteCount, share: share))
-        outbox.append(.credit(.usefulResponse, to: request.peer, bytes: checked.byteCount, latency: request.latency))
+        if stored.isEmpty {
+            scheduler.finish(request, .surplus)
+        } else {
+            let share = Double(stored.count) / Double(content.blocks.count)
+            scheduler.finish(request, .delivered(bytes: checked.byteCount, share: share))
+            outbox.append(
+                .credit(.usefulResponse, to: request.peer, bytes: checked.byteCount, latency: request.latency))
+        }
         // Only the same peer can continue partial receipts. The continuation takes the place of its request, so only memory limits it.
         guard let partial = checked.partial, let offer = scheduler.peers[request.peer.connection]?.offer(lane),
             (urgent + missing).contains(where: { $0.block == partial.block }),
-            makeRoomForPartial(offer, now, &scheduler)
+            hasRoomForPartial(of: offer.peer, scheduler)
         else { return }
         let id = send(Request(blocks: [partial.block], partial: partial, sentAt: now), offer, &scheduler)
         update { if $0.block == partial.block, $0.request == nil { $0.request = id } }
@@ -236,19 +241,11 @@ package struct RecordDownloader: Sendable {
             < scheduler.lanes[lane.rawValue].policy.maxCount
     }
 
-    /// Returns whether memory allows keeping another block's partial receipts until their rest arrives. At the limit, those of
-    /// the fastest peer displace the ones that have waited longest, so that other peers can't keep it from working.
-    private func makeRoomForPartial(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler)
-        -> Bool
-    {
-        let holders = scheduler.pending.indices.filter { [pending = scheduler.pending] index in
-            guard pending[index].kind == lane, case .records(let content) = pending[index].content else { return false }
-            return content.partial != nil
-        }
-        guard holders.count >= scheduler.lanes[lane.rawValue].policy.maxCount else { return true }
-        guard scheduler.isFastest(offer, now: now), let oldest = holders.first else { return false }
-        scheduler.giveUp(at: oldest, isTimeout: false, now: now)
-        return true
+    /// Whether memory allows keeping another block's partial receipts until their rest arrives. Each peer may always have one, so
+    /// that others can't keep it from finishing a block.
+    private func hasRoomForPartial(of peer: Peer, _ scheduler: DownloadScheduler) -> Bool {
+        let holders = scheduler.pending.filter { $0.kind == lane && $0.content.hasPartialReceipts }
+        return holders.count < scheduler.lanes[lane.rawValue].policy.maxCount || !holders.contains { $0.peer == peer }
     }
 
     private mutating func update(_ change: (inout Missing) -> Void) {

@@ -62,11 +62,12 @@ struct DownloadPeer: Sendable {
         return isAsFast && now - request.sentAt < own.expectedTime * 2
     }
 
-    /// Keeps a request that has timed out, for a late response.
+    /// Keeps a request that has timed out, for a late response, unless it holds partial receipts, which are large.
     mutating func remember(_ request: DownloadRequest) {
+        guard !request.content.hasPartialReceipts else { return forget(request) }
         expired.append(request)
         if expired.count > Self.maxExpired { forget(expired.removeFirst()) }
     }
 
-    mutating func forget(_ request: DownloadRequest) { lastForgotten = max(lastForgotten, request.id) }
+    private mutating func forget(_ request: DownloadRequest) { lastForgotten = max(lastForgotten, request.id) }
 }

@@ -58,6 +58,8 @@ extension DownloadRequest.Content {
         return headers.map { BlockID(number: $0.header.number, hash: $0.hash) }
     }
 
+    var hasPartialReceipts: Bool { if case .records(let request) = self { request.partial != nil } else { false } }
+
     /// The numbers of the blocks of a request of this size, or else the number of its job or round.
     func span(size: Int) -> ClosedRange<UInt64> {
         let ends: (UInt64?, UInt64?) =
@@ -94,7 +96,7 @@ struct DownloadOffer: Sendable {
 enum DownloadOutcome: Sendable {
     /// It has this many valid bytes, which are this share of the request, from 0 to 1.
     case delivered(bytes: Int, share: Double)
-    /// Another peer was faster, so it wasn't checked.
+    /// It wasn't checked, because another peer was faster, or because it has only a part of a block's receipts.
     case surplus
     case failed(DownloadFailure)
 }

@@ -194,24 +194,20 @@ package struct DownloadScheduler: Sendable {
                 request.sentAt + request.peer.scaled(Self.maxTransferTime))
         }
         while let index = pending.firstIndex(where: { $0.timeoutAt <= now }) {
-            var request = giveUp(at: index, isTimeout: true, now: now)
+            var request = end(at: index, now)
+            let connection = request.peer.connection
+            let owesMore = owesResponse(connection)
+            ended.append(
+                Ended(
+                    request: request,
+                    isOffence: peers[connection]?[request.kind].hasFailed(.timeout, during: request) == false)
+            )
             request.latency = now - request.sentAt
             finish(request, .failed(.timeout))
             request.hasTimedOut = true
-            peers[request.peer.connection]?.remember(request)
+            peers[connection]?.responses?.timedOut(owesMore: owesMore, now)
+            peers[connection]?.remember(request)
         }
-    }
-
-    /// Ends a pending request that has no response. Unless it has timed out, that is no offence, and a response will be ignored.
-    @discardableResult
-    mutating func giveUp(at index: Int, isTimeout: Bool, now: Instant) -> DownloadRequest {
-        let request = end(at: index, now)
-        let owesMore = owesResponse(request.peer.connection)
-        peers[request.peer.connection]?.responses?.timedOut(owesMore: owesMore, now)
-        if !isTimeout { peers[request.peer.connection]?.forget(request) }
-        let isFirst = peers[request.peer.connection]?[request.kind].hasFailed(.timeout, during: request) == false
-        ended.append(Ended(request: request, isOffence: isTimeout && isFirst))
-        return request
     }
 
     /// Removes and returns the next request of a kind that has ended without a response.
