@@ -1,10 +1,11 @@
 import StarlingBlocks
 import StarlingDevP2P
 import StarlingEthWire
-import StarlingGossip
 import StarlingPrimitives
 import StarlingSansIO
 import Testing
+
+@testable import StarlingGossip
 
 @Suite("A blob transaction arrives if honest peers have enough of it") struct BlobDeliveryTests {
     private struct Holder {
@@ -111,6 +112,45 @@ import Testing
         let entries = all.map { TransactionAnnouncements.Entry($0, version: .eth72) }
         rounds.receive(.newPooledTransactionHashes(TransactionAnnouncements(entries, cells: .all)), from: peer)
         #expect(rounds.actions().requests.map(\.hashes) == [[all[3].hash, all[0].hash]])
+    }
+
+    @Test func aSilentPeerLeavesRoomForOthersAndStallsOnce() throws {
+        var limits = TransactionGossipLimits()
+        limits.waitingForCells = 6
+        var rounds = GossipRounds(limits: limits)
+        let peers = [makePeer(1, version: .eth72), makePeer(2, version: .eth72)]
+        rounds.gossip.takesBlobs = true
+        rounds.join(peers)
+        let arrival = Arrival(bytes: 10 << 20, duration: .zero, isPartial: false)
+        rounds.gossip.egress.link.record(arrival, from: peers[1].connection, now: rounds.now)
+        let all = try (0..<7).map { try Wallet($0).blobs(0) }
+        func offer(_ transactions: some Sequence<PooledTransaction>, by peer: Peer) throws -> Int {
+            let entries = transactions.map { TransactionAnnouncements.Entry($0, version: .eth72) }
+            rounds.receive(.newPooledTransactionHashes(TransactionAnnouncements(entries, cells: .all)), from: peer)
+            let request = try #require(rounds.actions().requests.first)
+            let items = all.filter { request.hashes.contains($0.hash) }.map(EthVersion.eth72.item)
+            rounds.receive(.pooledTransactions(requestID: request.id, EncodedList(encoded: items)), from: peer)
+            return rounds.actions().cellRequests.count
+        }
+        #expect(try offer(all[..<6], by: peers[0]) == 4)
+        #expect(try offer(all[6...], by: peers[1]) == 1)
+        rounds.wait(.seconds(10))
+        #expect(rounds.actions().offences[1] == [.requestTimeout])
+    }
+
+    @Test func aResponseThatKeepsArrivingTimesOutInTheEnd() {
+        let peer = makePeer(1)
+        let start = Instant(unixSeconds: 1_000)
+        var link = Downlink()
+        var budget = FetchBudget(link, expected: [])
+        var fetch = budget.request(bytes: 1_000, of: peer, patience: .seconds(1), now: start)
+        let seconds = (1...300).first { second in
+            let now = start + .seconds(second)
+            link.record(Arrival(bytes: 1_100, duration: .seconds(1), isPartial: true), from: peer.connection, now: now)
+            while fetch.advance(link, timeout: .seconds(5), now: now) != nil {}
+            return fetch.hasTimedOut
+        }
+        #expect(seconds == 256)
     }
 
     @Test(arguments: 1...12 as ClosedRange<UInt64>) func besideAFaultyPeer(seed: UInt64) throws {

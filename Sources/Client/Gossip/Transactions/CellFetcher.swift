@@ -93,10 +93,11 @@ struct CellFetcher: Sendable {
         return suspects.map(\.connection)
     }
 
-    /// The number of further transactions of a peer that may wait.
+    /// The number of further transactions of a peer that may wait. Other peers can't take the room for one round of its requests.
     func room(for connection: ConnectionID) -> Int {
         let own = entries.values.count { $0.copy.prover.connection == connection }
-        return min(limits.waitingForCells - entries.count, limits.waitingForCellsPerPeer - own)
+        let shared = max(0, limits.waitingForCells - entries.count, limits.cellRequestsPerPeer - own)
+        return min(shared, limits.waitingForCellsPerPeer - own)
     }
 
     /// Adds an unknown transaction without its blobs, unless the pool would refuse it anyway.
@@ -128,7 +129,7 @@ struct CellFetcher: Sendable {
     /// Removes a peer. Others are asked in its place.
     mutating func peerLeft(_ peer: Peer) { requests.removeAll { $0.fetch.peer == peer } }
 
-    /// Handles the requests that are late.
+    /// Handles the requests that are late. A peer's requests time out together, which is one offence.
     mutating func expire(
         _ link: Downlink, _ fetcher: inout TransactionFetcher, _ out: inout Outbox<TransactionGossipAction>,
         now: Instant
@@ -136,7 +137,10 @@ struct CellFetcher: Sendable {
         for index in requests.indices {
             while let stage = requests[index].fetch.advance(link, timeout: limits.requestTimeout, now: now) {
                 let request = requests[index]
-                if stage == .timedOut { out.append(.offence(.requestTimeout, by: request.fetch.peer)) }
+                let peer = request.fetch.peer
+                if stage == .timedOut, requests.count(where: { $0.fetch.peer == peer && $0.fetch.hasTimedOut }) == 1 {
+                    out.append(.offence(.requestTimeout, by: peer))
+                }
                 guard stage == .abandoned else { continue }
                 lastAbandoned = max(lastAbandoned, request.id)
                 fetcher.lacksCells(of: request.hash, request.fetch.peer.connection)

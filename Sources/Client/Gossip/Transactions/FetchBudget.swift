@@ -40,13 +40,15 @@ struct FetchBudget: Sendable {
 ///     expected -- patience --> late -- requestTimeout --> timed out -- a minute --> abandoned
 ///
 /// Only the time in which the link has room counts (`Downlink.lateTime`). Once it is late, other announcers are asked too. Its
-/// response is used until it is abandoned, and neither of the last two steps is taken while the response is arriving.
+/// response is used until it is abandoned, and neither of the last two steps is taken while the response is arriving, for up to
+/// `maxTransferTime`.
 struct PendingFetch: Sendable {
     enum Stage: Sendable {
         case expected, late, timedOut, abandoned
     }
 
     private static let abandonTime: Duration = .seconds(60)
+    private static let maxTransferTime: Duration = .seconds(256)
 
     let peer: Peer
     let response: Downlink.Expectation
@@ -54,6 +56,8 @@ struct PendingFetch: Sendable {
     fileprivate(set) var checkAt: Instant
     fileprivate let patience: Duration
     private(set) var stage: Stage = .expected
+
+    var hasTimedOut: Bool { stage == .timedOut || stage == .abandoned }
 
     /// Enters and returns the next stage if it is due. Call it until it returns nil.
     mutating func advance(_ link: Downlink, timeout: Duration, now: Instant) -> Stage? {
@@ -67,7 +71,7 @@ struct PendingFetch: Sendable {
         }
         checkAt = link.lateTime(of: response, patience: next.wait, now: now)
         if stage != .expected, link.isArriving(from: peer.connection, now: now) {
-            checkAt = max(checkAt, now + Downlink.period)
+            checkAt = max(checkAt, min(now + Downlink.period, response.sentAt + peer.scaled(Self.maxTransferTime)))
         }
         guard checkAt <= now else { return nil }
         stage = next.stage

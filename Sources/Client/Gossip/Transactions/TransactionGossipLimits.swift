@@ -40,7 +40,7 @@ package struct TransactionGossipLimits: Hashable, Sendable {
     /// The maximum size of the requested transactions, as announced, in bytes.
     package var bytesPerRequest = EthLimits.requestedTransactionBytes
 
-    /// The maximum number of transactions that wait for their blobs (eth/72).
+    /// The maximum number of transactions that wait for their blobs (eth/72). Above it, each peer may still have `cellRequestsPerPeer`.
     package var waitingForCells = 256
     /// The maximum number of transactions of one peer that wait for their blobs.
     package var waitingForCellsPerPeer = 32
