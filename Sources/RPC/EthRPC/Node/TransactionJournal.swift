@@ -110,7 +110,12 @@ public actor TransactionJournal {
         pooled: @escaping Pooled, _ resubmit: @Sendable ([PooledTransaction]) async throws -> Void
     ) async rethrows {
         isRestoring = true
-        try await resubmit(transactions())
+        let stored: [PooledTransaction] = transactions()
+        // Fewer take no noticeable time.
+        if stored.count >= 1_000 {
+            logger.info("restoring \(stored.count) local transactions; calls that use the pool wait until then")
+        }
+        try await resubmit(stored)
         isRestoring = false
         await rotate(pooled)
     }
