@@ -393,7 +393,8 @@ struct RecordDownloaderTests {
         #expect(senders.count > 16 && !downloader.scheduler.peers.values.contains { $0[.receipts].isProven })
         downloader.deadlineReached(now: now + .seconds(30))
         #expect(step(&downloader, records, now: now + .seconds(30)).offences.contains(.requestTimeout))
-        #expect(!downloader.scheduler.peers.values.flatMap(\.expired).contains(where: \.content.hasPartialReceipts))
+        let kept = downloader.scheduler.peers.values.flatMap(\.expired).filter(\.content.hasPartialReceipts)
+        #expect(kept.isEmpty)
     }
 
     @Test("resumes after the disk was full", arguments: ["look-up", "receipts"])
