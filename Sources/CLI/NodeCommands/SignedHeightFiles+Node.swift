@@ -16,7 +16,8 @@ extension SignedHeightFiles {
         if let chosen, setup.signer != nil { try Folder.make(chosen) }
         let outside = [chosen, beside].compactMap(\.self).first(where: survives)
         if outside == nil, let source = setup.signerSource, beside == nil || survives(source) {
-            throw SignedHeightError(unrecorded: "the validator key is in no directory that outlives the data directory")
+            let reason = chosen.map { "\($0) is inside" } ?? "the validator key is in no directory that outlives"
+            throw SignedHeightError(unrecorded: reason + " the data directory")
         }
         let pending = try SigningRule.Override.take(from: setup.folder)
         // The devnet owns its key, so a new data directory follows its peers, or starts the chain over.

@@ -69,7 +69,8 @@ def override(network: Validators) -> None:
     follower = network.start("follower")
     validator = network.start("validator", key=network.keys[0], peer=follower)
     wait_for(lambda: follower.height >= 4, "four blocks")
-    assert "isn't waiting" in network.run("validators", "resume", "--datadir", validator.folder)
+    output = network.run("validators", "resume", "--datadir", validator.folder)
+    assert "isn't waiting" in output and ": no later block" in output, output
     assert "isn't a validator" in network.run("validators", "resume", "--datadir", follower.folder, status=1)
     Path(validator.folder, "starling.ipc").unlink()
     assert "a node runs in" in network.run("validators", "resume", "--datadir", validator.folder, status=1)
@@ -85,7 +86,8 @@ def override(network: Validators) -> None:
     network.ok("the override lets a running validator sign")
 
     network.rewind(validator, 2)
-    assert "after its next start" in network.run("validators", "resume", "--datadir", validator.folder, "--force")
+    output = network.run("validators", "resume", "--datadir", validator.folder, "--force")
+    assert "after its next start" in output and "in this directory" in output, output
     final = follower.block()
     validator.launch(validator.command)
     advances(follower)
@@ -168,6 +170,8 @@ def new_machines(network: Validators) -> None:
     secret = Path(network.keys[0]).read_text().strip()
     options = ["--genesis", network.genesis, "--datadir", f"{network.folder}/hex", "--port", "0", "--no-http", "--nodiscover"]
     assert "--miner.height-dir" in network.run("node", *options, "--mine", "--nodekeyhex", secret, status=1)
+    inside = ["--miner.height-dir", f"{network.folder}/hex/signing"]
+    assert "is inside the data directory" in network.run("node", *options, *inside, "--mine", "--nodekeyhex", secret, status=1)
     network.ok("a key without a place for its record is refused")
 
 

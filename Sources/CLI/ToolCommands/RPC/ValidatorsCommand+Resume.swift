@@ -100,15 +100,17 @@ extension ValidatorsCommand {
         private func show(_ result: JSON) {
             if target.json { return printJSON(String(decoding: result.encoded, as: UTF8.self)) }
             func number(_ value: JSON?) -> String { if case .number(let text)? = value { text } else { "unknown" } }
-            let isIncomplete = result["isComplete"] == .bool(false) && result["signedHeight"] != .null
-            print("signed height  \(number(result["signedHeight"]))\(isIncomplete ? " or higher" : "")")
-            print("head           \(number(result["head"]))")
             let peers = result["peers"]?.array
+            let isIncomplete = result["isComplete"] == .bool(false) && result["signedHeight"] != .null
+            let doubt = peers == nil ? " in this directory; a record elsewhere may be higher" : " or higher"
+            print("signed height  \(number(result["signedHeight"]))\(isIncomplete ? doubt : "")")
+            print("head           \(number(result["head"]))")
             if peers == nil { print("peers          unknown: the node is stopped") }
             if peers == [] { print("peers          none, so no other node's head was compared") }
             for peer in peers ?? [] {
-                let note = peer["isAhead"] == .bool(true) ? ", ahead" : ""
-                print("peer           \(peer["id"]?.string ?? ""): head \(number(peer["head"]))\(note)")
+                // A peer announces only the blocks that this node lacks, so a lower head may be outdated.
+                let state = peer["isAhead"] == .bool(true) ? "ahead, head \(number(peer["head"]))" : "no later block"
+                print("peer           \(peer["id"]?.string ?? ""): \(state)")
             }
             switch result["outcome"]?.string.map(SigningStatus.Outcome.init) {
             case .some(.resumed): print("The validator signs again.")
