@@ -40,10 +40,14 @@ struct FaultSequenceTests {
         #expect(members[0].process?.termination == .exit(0))
     }
 
-    @Test func aNodeActionWaitsForTheFaultBeforeIt() async throws {
+    @Test(
+        arguments: [
+            ("{ do: 'crash', nodes: 2, background: true }, { do: 'advance_time', by: '1d' }", [.disrupt, .advance]),
+            ("{ do: 'advance_time', by: '1d', background: true }, { do: 'crash', nodes: 1 }", [.advance, .disrupt]),
+        ] as [(String, [ControlRequest.Command])])
+    func faultsAndNodeActionsKeepTheirOrder(steps: String, commands: [ControlRequest.Command]) async throws {
         let layout = try options.layout()
         defer { layout.folder.remove() }
-        let steps = "{ do: 'crash', nodes: 2, background: true }, { do: 'advance_time', by: '1d' }"
         let text = "{ nodes: 2, blocks: { consensus: 'clique', signers: 1 }, steps: [\(steps)] }"
         let roster = Roster(nodes: 2, signers: 1)
         var machine = RunMachine(
@@ -60,7 +64,7 @@ struct FaultSequenceTests {
         let driver = ClusterDriver(machine, ProcessOperator(layout, control), nil, start: start) { _, _ in }
         let running = Task { await driver.run(control, roster) }
         defer { running.cancel() }
-        for expected in [ControlRequest.Command.disrupt, .advance] {
+        for expected in commands {
             var requests: [ControlServer.Pending] = []
             while requests.isEmpty {
                 // Long enough for a request that doesn't wait for its predecessor to arrive too.

@@ -5,8 +5,8 @@ import Synchronization
 
 /// Performs the actions of a `RunMachine` on a cluster, in real time.
 ///
-/// Faults and node actions each have a task of their own, so that a node that is slow to respond delays no fault.
-/// A node action starts once the faults before it are in force, and doesn't wait for later ones.
+/// A node action starts once the faults before it are in force. A fault that halts a node waits for the earlier actions on that node,
+/// but only briefly, because the node may not respond.
 final class ClusterDriver: Sendable {
     private enum Order {
         case disrupt([Disruption])
@@ -16,11 +16,13 @@ final class ClusterDriver: Sendable {
     private struct State {
         var machine: RunMachine
         var queue: ActionQueue<FaultSchedule.Event> = .init()
+        /// Oldest first. The first one is being performed.
         var nodeActions: [NodeAction] = []
         var failures: [String] = []
     }
 
     private static let pollInterval: Duration = .milliseconds(20)
+    private static let maxWaitForActions: Duration = .seconds(2)
 
     private let state: Mutex<State>
     private let nodeOperator: ProcessOperator
@@ -57,6 +59,7 @@ final class ClusterDriver: Sendable {
                 switch order {
                 case .perform(let nodeAction): state.withLock { $0.nodeActions.append(nodeAction) }
                 case .disrupt(let disruptions):
+                    await finishActions { disruptions.fault(of: $0).life > told.fault(of: $0).life }
                     await apply(disruptions, control)
                     for line in disruptions.news(since: told, roster) { tell(line, second) }
                     told = disruptions
@@ -64,6 +67,13 @@ final class ClusterDriver: Sendable {
             }
         } while (try? await Task.sleep(for: Self.pollInterval)) != nil
         await performed
+    }
+
+    private func finishActions(where isHalted: (_ node: Int) -> Bool) async {
+        let deadline = ContinuousClock.now + Self.maxWaitForActions
+        while state.withLock(\.nodeActions).contains(where: { isHalted($0.node) }), .now < deadline {
+            do { try await Task.sleep(for: Self.pollInterval) } catch { return }
+        }
     }
 
     private func apply(_ disruptions: [Disruption], _ control: ControlServer) async {
@@ -98,10 +108,10 @@ final class ClusterDriver: Sendable {
 
     private func performNodeActions() async {
         while (try? await Task.sleep(for: Self.pollInterval)) != nil {
-            for nodeAction in state.withLock({ exchange(&$0.nodeActions, with: []) }) where !Task.isCancelled {
+            while !Task.isCancelled, let nodeAction = state.withLock(\.nodeActions.first) {
                 var refusal: String?
                 do { try await nodeOperator.perform(nodeAction) } catch { refusal = "\(error)" }
-                withMachine { $0.complete(nodeAction.id, refusal: refusal) }
+                state.withLock { $0.machine.complete($0.nodeActions.removeFirst().id, refusal: refusal) }
             }
         }
     }
