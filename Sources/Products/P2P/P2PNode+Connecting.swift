@@ -123,7 +123,7 @@ extension P2PNode {
                 lastDial = .now
                 try? await service.addPeer(reference)
             }
-            if obstacle == .fullNode {
+            if lastObstacle == .fullNode, obstacle != nil || hasTimedOut {
                 if earlier == nil {
                     earlier = Set(peers.map(\.peer.id) + [id])
                     try? await service.send(.seedDiscovery(id))
