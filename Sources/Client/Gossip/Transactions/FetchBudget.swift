@@ -41,14 +41,13 @@ struct FetchBudget: Sendable {
 ///
 /// Only the time in which the link has room counts (`Downlink.lateTime`). Once it is late, other announcers are asked too. Its
 /// response is used until it is abandoned, and neither of the last two steps is taken while the response is arriving, for up to
-/// `maxTransferTime`.
+/// `Downlink.maxTransferTime`.
 struct PendingFetch: Sendable {
     enum Stage: Sendable {
         case expected, late, timedOut, abandoned
     }
 
     private static let abandonTime: Duration = .seconds(60)
-    private static let maxTransferTime: Duration = .seconds(256)
 
     let peer: Peer
     let response: Downlink.Expectation
@@ -71,7 +70,7 @@ struct PendingFetch: Sendable {
         }
         checkAt = link.lateTime(of: response, patience: next.wait, now: now)
         if stage != .expected, link.isArriving(from: peer.connection, now: now) {
-            checkAt = max(checkAt, min(now + Downlink.period, response.sentAt + peer.scaled(Self.maxTransferTime)))
+            checkAt = max(checkAt, min(now + Downlink.period, response.sentAt + peer.scaled(Downlink.maxTransferTime)))
         }
         guard checkAt <= now else { return nil }
         stage = next.stage

@@ -26,9 +26,6 @@ package struct DownloadScheduler: Sendable {
         let isOffence: Bool
     }
 
-    /// How long a response may keep arriving before its request times out.
-    private static let maxTransferTime: Duration = .seconds(256)
-
     var peers: [ConnectionID: DownloadPeer] = [:]
     /// Oldest first.
     var pending: [DownloadRequest] = []
@@ -191,7 +188,7 @@ package struct DownloadScheduler: Sendable {
             let late = link.lateTime(of: request.response, patience: request.timeout, now: now)
             pending[index].timeoutAt = min(
                 isArriving ? max(late, now + Downlink.period) : late,
-                request.sentAt + request.peer.scaled(Self.maxTransferTime))
+                request.sentAt + request.peer.scaled(Downlink.maxTransferTime))
         }
         while let index = pending.firstIndex(where: { $0.timeoutAt <= now }) {
             var request = end(at: index, now)

@@ -32,6 +32,8 @@ package struct Downlink: Sendable {
     private static let minBudget: Int = 64 << 10
     /// The time over which the rate is measured. It also bounds how long the link counts as full after an arrival.
     package static let period: Duration = .milliseconds(500)
+    /// How long a response may keep arriving before its request times out.
+    package static let maxTransferTime: Duration = .seconds(256)
     /// How long a message still counts as arriving after it has made progress.
     private static let progressTime: Duration = .seconds(2)
     /// Fewer peers than this can't use up the budget.
