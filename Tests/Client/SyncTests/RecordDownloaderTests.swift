@@ -15,45 +15,6 @@ import Testing
 struct RecordDownloaderTests {
     private let now = Instant(unixSeconds: 1_000)
 
-    /// A chain whose headers have the root of receipts and the hash of access lists.
-    private struct Records {
-        /// With the records.
-        let full = ChainStore(MemoryStore())
-        /// Without the records.
-        let bare = ChainStore(MemoryStore())
-        let receipts: [[Receipt]]
-        let count: Int
-
-        init(_ receipts: [[Receipt]]) throws {
-            self.receipts = receipts
-            count = receipts.count
-            var (rich, poor) = (WriteBatch(), WriteBatch())
-            var parent = Hash32.zero
-            for (index, list) in ([[]] + receipts).enumerated() {
-                var header = Header()
-                header.number = UInt64(index)
-                header.parentHash = parent
-                header.gasUsed = 30_000_000 + UInt64(list.flatMap(\.logs).reduce(0) { $0 + 8 * $1.data.count })
-                header.receiptsRoot = OrderedTrie.root(of: list.map(\.consensusEncoding))
-                (header.baseFeePerGas, header.withdrawalsRoot) = (1, .emptyTrieRoot)
-                (header.blobGasUsed, header.excessBlobGas, header.parentBeaconBlockRoot) = (0, 0, .zero)
-                header.requestsHash = .emptyRequestsHash
-                header.blockAccessListHash = Keccak256.hash(Self.accessList(index))
-                header.slotNumber = UInt64(index)
-                let block = Block(header: header, body: BlockBody(withdrawals: []))
-                parent = block.hash
-                rich.put(block: block, receipts: list, totalDifficulty: 0)
-                rich.put(accessList: Self.accessList(index), number: block.number, hash: block.hash)
-                poor.put(block: block, receipts: nil, totalDifficulty: 0)
-                for store in 0...1 { store == 0 ? rich.putCanonical(block) : poor.putCanonical(block) }
-            }
-            try full.store.write(rich, durable: false)
-            try bare.store.write(poor, durable: false)
-        }
-
-        static func accessList(_ index: Int) -> [UInt8] { index % 3 == 0 ? [0xc0] : [0xc1, UInt8(index % 100)] }
-    }
-
     private func receipt(_ gas: UInt64, bytes: Int = 10) -> Receipt {
         let log = Log(address: Address(), topics: [], data: [UInt8](repeating: 1, count: bytes))
         return Receipt(type: 2, status: .succeeded, cumulativeGasUsed: gas, logs: [log])
@@ -397,6 +358,20 @@ struct RecordDownloaderTests {
         #expect(kept.isEmpty)
     }
 
+    @Test func aPartEarnsNothingBesideAValidBlock() throws {
+        let records = try Records((1...4).map { [receipt($0), receipt($0 + 100)] })
+        var downloader = Standalone(records: .receipts)
+        downloader.peerJoined(peer(1), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 4), now: now)
+        let id = try #require(step(&downloader, records, now: now).requests.first?.0.requestID)
+        var response = EncodedReceipts([records.receipts[0], [receipt(1, bytes: 100_000)]], form: .withoutBloom)
+        response.isLastIncomplete = true
+        downloader.received(.receipts(response), requestID: id, from: peer(1), now: now)
+        _ = step(&downloader, records, now: now)
+        let valid = EncodedReceipts([records.receipts[0]], form: .withoutBloom).payload.count
+        #expect(downloader.scheduler.peers[peer(1).connection]?[.receipts].responseBytes == valid)
+    }
+
     @Test("resumes after the disk was full", arguments: ["look-up", "receipts"])
     func fullDisk(task: String) throws {
         let records = try Records((1...60).map { [receipt($0)] })
@@ -492,6 +467,7 @@ struct RecordDownloaderTests {
         backfill.restartLists()
         _ = backfill.updateLists(head: 400, floor: 0, &downloads, now: now)
         backfill.setDiskLow(true, &downloads, now: now)
+        #expect(Downloads.recordKinds.allSatisfy { downloads.records[$0].isDiskLow == $0.isBackfill })
         #expect(try stored(head: 400, floor: 0) == Array(300...350))
         backfill.setDiskLow(false, &downloads, now: now)
         #expect(try stored(head: 400, floor: 0) == Array(1...400))

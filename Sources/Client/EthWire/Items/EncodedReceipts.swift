@@ -65,6 +65,9 @@ package struct EncodedReceipts: Hashable, Sendable {
         self.form = form
     }
 
+    /// The encoded list of each block.
+    package func items() -> [ArraySlice<UInt8>] { RLPReader.items(in: payload, count: count) }
+
     /// Decodes the receipts, one array per block.
     ///
     /// - Throws: `limitExceeded` for a block of more than `EthLimits.maxBlockTransactions` receipts, else `malformed`.

@@ -43,12 +43,12 @@ struct RecordCheck {
         try chain.store.write(check.batch, durable: false)
         var result = check.result
         result.rest = request.blocks.indices.filter { !check.stored.contains($0) }.map { request.blocks[$0] }
-        result.byteCount = records.byteCount
         return result
     }
 
-    private mutating func markStored(_ index: Int) -> BlockID {
+    private mutating func markStored(_ index: Int, bytes: Int) -> BlockID {
         stored.insert(index)
+        result.byteCount += bytes
         return request.blocks[index]
     }
 
@@ -62,7 +62,7 @@ struct RecordCheck {
             guard let body = try? bodies.decode(item), let index = matcher.match(BodyRoots(hashing: body)) else {
                 return mismatch()
             }
-            let block = markStored(index)
+            let block = markStored(index, bytes: item.count)
             batch.put(body: Array(item), number: block.number, hash: block.hash)
             // The receipts may come much later, and the transactions must not look unmined until then.
             if try chain.canonicalHash(block.number) == block.hash { batch.index(body.transactions, of: block.number) }
@@ -73,13 +73,13 @@ struct RecordCheck {
         guard let lists = try? receipts.decoded() else { return result.isValid = false }
         var matcher = ResponseMatcher<Hash32>(headers.map { $0?.receiptsRoot })
         var next = 0
-        for (position, list) in lists.enumerated() {
+        for (position, (list, item)) in zip(lists, receipts.items()).enumerated() {
             let all = (position == 0 ? request.partial?.receipts ?? [] : []) + list
             if receipts.isLastIncomplete, position == lists.count - 1 {
                 // Besu and reth send an empty list if the block's first receipt doesn't fit.
                 if !list.isEmpty { keepPartial(all, of: next, isCertain: lists.count == headers.count) }
             } else if let index = matcher.match(OrderedTrie.root(of: all.map(\.consensusEncoding))) {
-                let block = markStored(index)
+                let block = markStored(index, bytes: item.count)
                 batch.put(receipts: all, number: block.number, hash: block.hash)
                 next = max(next, index)
             } else if !list.isEmpty, request.partial?.isCertain != false {
@@ -114,7 +114,7 @@ struct RecordCheck {
         var matcher = ResponseMatcher<Hash32>(headers.map { $0?.blockAccessListHash })
         for item in lists.items() {
             if let index = matcher.match(Keccak256.hash(item)) {
-                let block = markStored(index)
+                let block = markStored(index, bytes: item.count)
                 batch.put(accessList: Array(item), number: block.number, hash: block.hash)
             } else if !item.isPlaceholder {
                 mismatch()

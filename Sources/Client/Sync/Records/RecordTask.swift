@@ -35,6 +35,7 @@ package struct RecordTask: Sendable {
         /// Whether all records match the headers.
         var isValid = true
         var partial: PartialReceipts?
+        /// The size of the records that match their headers.
         var byteCount: Int = 0
     }
 
