@@ -98,9 +98,10 @@ public final class P2PNode: Sendable {
         return P2PNode(service, name: name, handlers: handlers)
     }
 
-    /// Disconnects from all peers and closes the ports. Messages that `send` or `publish` has accepted get two seconds to leave.
+    /// Disconnects from all peers and closes the ports. Messages that `send` has accepted leave first, for as long as their peer keeps
+    /// reading. Published messages get two seconds, after which the subscribers that lack some lag.
     ///
-    /// Running request handlers are cancelled, and get `NodeServiceConfiguration.stopTimeout` to return.
+    /// Running request handlers are cancelled. They and the peers get `NodeServiceConfiguration.stopTimeout`, by default 30 seconds here.
     public func stop() async {
         await flushBeforeLeaving(nil)
         let deadline = ContinuousClock.now + service.configuration.stopTimeout

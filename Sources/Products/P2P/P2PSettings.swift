@@ -75,6 +75,8 @@ public struct P2PSettings: Sendable {
         var configuration: NodeServiceConfiguration = NodeServiceConfiguration(node: node)
         (configuration.bindHost, configuration.portMapping, configuration.proxy) = (bindHost, portMapping, proxy)
         if proxy != nil { configuration.connectionLimits.allowForProxy() }
+        // A full window of one-way messages takes this long on a link of 0.3 Mbit/s.
+        configuration.stopTimeout = .seconds(30)
         customize(&configuration)
         let hasSources = !configuration.node.bootnodes.isEmpty || configuration.node.peerSources != PeerSourceOptions()
         configuration.node.dialing = ApplicationDialing(

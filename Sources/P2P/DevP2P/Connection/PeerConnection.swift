@@ -52,6 +52,9 @@ package struct PeerConnection: ~Copyable, Sendable {
     /// Whether and when to close the socket.
     package internal(set) var ending = Ending.open
 
+    /// Whether the node is stopping. The remaining output then has time for as long as the peer keeps reading it.
+    private var isQuitting: Bool = false
+
     /// Whether payloads are compressed: both ends support a version of the base protocol with snappy.
     var isCompressed = true
 
@@ -219,7 +222,10 @@ package struct PeerConnection: ~Copyable, Sendable {
     // MARK: Input from the driver
 
     /// The socket has accepted a part of the bytes from `takeBytes`, so the peer is still reading.
-    package mutating func outputProgressed(now: Instant) { timers.outputProgressed(now) }
+    package mutating func outputProgressed(now: Instant) {
+        timers.outputProgressed(now)
+        if isQuitting { timers.flush = now + limits.flush }
+    }
 
     /// The peer has closed the TCP connection, or TCP has failed.
     package mutating func remoteClosed(now: Instant) {
@@ -274,6 +280,7 @@ package struct PeerConnection: ~Copyable, Sendable {
         events.append(.closed(cause))
         if tells {
             ending = .flushing
+            isQuitting = reason == .quitting
             timers.flush = now + limits.flush
         } else {
             finish()
