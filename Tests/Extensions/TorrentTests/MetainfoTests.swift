@@ -67,6 +67,13 @@ struct MetainfoTests {
         (torrentFile([fileEntry(["a"])], pieceLength: 1 << 30), "piece length is 1073741824"),
         (torrentFile([fileEntry(["a"], 16_385)]), "its 2 pieces need"),
         (torrentFile([fileEntry(["a"]), fileEntry(["p"], 1 << 30, padding: true)]), "padding file"),
+        (
+            torrentFile([
+                fileEntry(["a"]),
+                Bencode(["length": .integer(0), "path": .list([Bencode("b")]), "attr": Bencode("l")]),
+            ]),
+            "symbolic link"
+        ),
         (torrentFile(Array(repeating: .list([]), count: 100_001)), "100001 files"),
         (Array(repeating: UInt8(ascii: "l"), count: 10_000), "nested"),
         (Array(repeating: 0, count: 17 << 20), "the limit is"),

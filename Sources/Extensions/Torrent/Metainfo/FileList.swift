@@ -22,7 +22,7 @@ enum FileList {
         }
         var (files, offset): ([Metainfo.File], UInt64) = ([], 0)
         for entry in entries {
-            let isPadding: Bool = entry["attr"]?.bytes?.contains(UInt8(ascii: "p")) ?? false
+            let isPadding: Bool = hasAttribute("p", entry)
             let parts: Bencode? = entry["path.utf-8"] ?? entry["path"] ?? (isPadding ? .list([Bencode(".pad")]) : nil)
             let path: String = try path(parts?.list ?? [], in: name)
             let length: UInt64 = try length(of: entry, path)
@@ -66,7 +66,14 @@ enum FileList {
         return path
     }
 
+    private static func hasAttribute(_ letter: Unicode.Scalar, _ entry: Bencode) -> Bool {
+        entry["attr"]?.bytes?.contains(UInt8(ascii: letter)) ?? false
+    }
+
     private static func length(of entry: Bencode, _ path: String) throws(MetainfoError) -> UInt64 {
+        guard !hasAttribute("l", entry) else {
+            throw MetainfoError("\(quoted(path)) is a symbolic link, which Starling doesn't create; use another client")
+        }
         guard let length = entry["length"]?.integer, (0...maxLength).contains(length) else {
             throw MetainfoError("the length of \(quoted(path)) must be 0 to \(maxLength) bytes")
         }
