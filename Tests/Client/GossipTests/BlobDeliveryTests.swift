@@ -136,6 +136,11 @@ import Testing
         #expect(try offer(all[6...], by: peers[1]) == 1)
         rounds.wait(.seconds(10))
         #expect(rounds.actions().offences[1] == [.requestTimeout])
+        // Its room leaves with a peer, even if another one claims to have the cells.
+        let entry = TransactionAnnouncements.Entry(all[6], version: .eth72)
+        rounds.receive(.newPooledTransactionHashes(TransactionAnnouncements([entry], cells: .all)), from: peers[0])
+        rounds.gossip.peerLeft(peers[1], now: rounds.now)
+        #expect(all.count { rounds.gossip.cells.contains($0.hash) } == 6)
     }
 
     @Test func aResponseThatKeepsArrivingTimesOutInTheEnd() {

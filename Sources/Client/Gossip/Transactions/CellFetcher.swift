@@ -126,8 +126,15 @@ struct CellFetcher: Sendable {
         if entries.removeValue(forKey: hash) != nil { order.removeAll { $0 == hash } }
     }
 
-    /// Removes a peer. Others are asked in its place.
-    mutating func peerLeft(_ peer: Peer) { requests.removeAll { $0.fetch.peer == peer } }
+    /// Removes a peer. Others are asked in its place, also for its transactions that wait beyond the shared limit.
+    mutating func peerLeft(_ peer: Peer, _ fetcher: inout TransactionFetcher) {
+        requests.removeAll { $0.fetch.peer == peer }
+        for hash in order.reversed() where entries.count > limits.waitingForCells && entries[hash]?.copy.prover == peer
+        {
+            remove(hash)
+            fetcher.failed(hash, suspects: [])
+        }
+    }
 
     /// Handles the requests that are late. A peer's requests time out together, which is one offence.
     mutating func expire(

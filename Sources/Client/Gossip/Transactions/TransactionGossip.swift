@@ -112,7 +112,7 @@ package struct TransactionGossip: Sendable {
         peers.remove(peer)
         egress.schedule.peersChanged(peers)
         fetcher.peerLeft(peer)
-        cells.peerLeft(peer)
+        cells.peerLeft(peer, &fetcher)
         deferred.peerLeft(peer.connection)
         advanceFetches(now: now)
     }
