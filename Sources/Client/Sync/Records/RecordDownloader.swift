@@ -57,8 +57,8 @@ package struct RecordDownloader: Sendable {
     private var missing = Deque<Missing>()
     /// The blocks from `fetch`, which have priority.
     private var urgent = Deque<Missing>()
-    /// The number of responses that are being checked, and the checks that wait for them.
-    private var checking: Int = 0
+    /// The answered requests whose checks haven't ended, oldest first. The last ones wait for a worker.
+    private var unchecked: [DownloadRequest] = []
     private var waitingChecks: Deque<RecordTask> = []
     /// The next block to look up; nil for the first one without a record, which the store knows.
     private var next: UInt64?
@@ -142,13 +142,15 @@ package struct RecordDownloader: Sendable {
         scheduler.resize(after: request, count: records.count)
         // During the check, no peer may take them over from a copy of this request.
         update { if answered.contains($0.block) { $0.request = request.id } }
+        unchecked.append(request)
         waitingChecks.append(RecordTask(kind: kind, work: .check(records, content, request)))
     }
 
     private mutating func startChecks() {
-        if isDiskLow, wanted.count == 0 { waitingChecks.removeAll() }
-        while !lane.isBackfill || checking < Self.maxBackfillChecks, let task = waitingChecks.popFirst() {
-            checking += 1
+        if isDiskLow, wanted.count == 0 { unchecked.removeLast(exchange(&waitingChecks, with: []).count) }
+        while !lane.isBackfill || unchecked.count - waitingChecks.count < Self.maxBackfillChecks,
+            let task = waitingChecks.popFirst()
+        {
             outbox.append(.run(task))
         }
     }
@@ -166,10 +168,10 @@ package struct RecordDownloader: Sendable {
             missing += blocks.filter { !wanted.excludes($0) }.map { Missing(block: $0) }
             self.next = order == .oldestFirst ? max(next, wanted.first) : next
         case .checked(let checked, let content, let request):
-            checking -= 1
+            unchecked.removeAll { $0.id == request.id }
             self.checked(checked, content, request, now, &scheduler)
         case .failed(let error, let request):
-            if request != nil { checking -= 1 } else { isLookingUp = false }
+            if let request { unchecked.removeAll { $0.id == request.id } } else { isLookingUp = false }
             // After a pause, everything is looked up again, as after a restart.
             resumesAt = now + Self.diskPause
             isLookUpStale = isLookingUp
@@ -234,17 +236,19 @@ package struct RecordDownloader: Sendable {
     }
 
     /// Whether memory allows another request. A response has about 2 MB, so those that are being checked count too. Other peers'
-    /// requests don't count against a takeover or the fastest peer.
+    /// requests and partial receipts don't count against a takeover or the fastest peer.
     private func hasRoom(for offer: DownloadOffer, _ now: Instant, _ scheduler: DownloadScheduler) -> Bool {
         let isExempt = !offer.takes.isEmpty || scheduler.isFastest(offer, now: now)
-        return checking + waitingChecks.count + (isExempt ? 0 : scheduler.pendingCount(of: lane))
-            < scheduler.lanes[lane.rawValue].policy.maxCount
+        let count =
+            isExempt
+            ? unchecked.count { !$0.content.hasPartialReceipts } : unchecked.count + scheduler.pendingCount(of: lane)
+        return count < scheduler.lanes[lane.rawValue].policy.maxCount
     }
 
     /// Whether memory allows keeping another block's partial receipts until their rest arrives. Each peer may always have one, so
     /// that others can't keep it from finishing a block.
     private func hasRoomForPartial(of peer: Peer, _ scheduler: DownloadScheduler) -> Bool {
-        let holders = scheduler.pending.filter { $0.kind == lane && $0.content.hasPartialReceipts }
+        let holders = (scheduler.pending + unchecked).filter { $0.kind == lane && $0.content.hasPartialReceipts }
         return holders.count < scheduler.lanes[lane.rawValue].policy.maxCount || !holders.contains { $0.peer == peer }
     }
 

@@ -12,7 +12,7 @@ struct ReceiptsStrategy {
     /// What it does when it is asked for the rest of a block.
     enum Rest: CaseIterable {
         case sent, withheld
-        /// It sends one more invented receipt each time, at most four times a second.
+        /// It sends one more invented receipt each time.
         case endless
     }
 
@@ -38,6 +38,7 @@ struct FaultyReceipts {
     private enum Event {
         case response(EncodedReceipts, id: UInt64, Peer)
         case replace(Peer)
+        case check(RecordTask)
     }
 
     private static let receipts = (1...UInt64(100)).map { number in
@@ -51,6 +52,8 @@ struct FaultyReceipts {
     private var events: [(at: Instant, event: Event)] = []
     private var now = Instant(unixSeconds: 1_000_000)
     private var lastPeer: UInt64 = 0
+    /// When the only worker has finished its tasks, each of which takes 20 ms.
+    private var workerFreeAt = Instant(unixSeconds: 0)
 
     /// Returns the time of the download, or nil if it exceeds `limit`.
     static func time(latency: Duration, against strategies: [ReceiptsStrategy], limit: Duration) throws -> Duration? {
@@ -93,6 +96,7 @@ struct FaultyReceipts {
         case .response(let receipts, let id, let peer):
             guard downloader.scheduler.peers[peer.connection] != nil else { return }
             downloader.received(.receipts(receipts), requestID: id, from: peer, now: now)
+        case .check(let task): downloader.taskCompleted(task.run(on: records.bare), now: now)
         case .replace(let peer):
             guard let strategy = faulty.removeValue(forKey: peer) else { return }
             downloader.peerLeft(peer, now: now)
@@ -105,7 +109,9 @@ struct FaultyReceipts {
             for action in actions {
                 switch action {
                 case .send(let message, let peer): serve(message.requestID ?? 0, by: peer)
-                case .run(let task): downloader.taskCompleted(task.run(on: records.bare), now: now)
+                case .run(let task):
+                    workerFreeAt = max(workerFreeAt, now) + .milliseconds(20)
+                    events.append((workerFreeAt, .check(task)))
                 case .report(let offence, let peer) where offence != .requestTimeout:
                     events.append((now + .milliseconds(100), .replace(peer)))
                 default: break
@@ -120,12 +126,10 @@ struct FaultyReceipts {
         }
         var lists = request.blocks.map { Self.receipts[Int($0.number) - 1] }
         var isIncomplete = false
-        var delay = faulty[peer]?.delay ?? latency
         if let strategy = faulty[peer], request.partial != nil {
             guard strategy.rest != .withheld else { return }
             lists = [[lists[0][1]]]
             isIncomplete = strategy.rest == .endless
-            if isIncomplete { delay = max(delay, .milliseconds(250)) }
         } else if let strategy = faulty[peer] {
             isIncomplete = strategy.rest != nil
             let whole = min(strategy.wholeBlocks, lists.count - (isIncomplete ? 1 : 0))
@@ -133,6 +137,6 @@ struct FaultyReceipts {
         }
         var response = EncodedReceipts(lists, form: .withoutBloom)
         response.isLastIncomplete = isIncomplete
-        events.append((now + delay, .response(response, id: id, peer)))
+        events.append((now + (faulty[peer]?.delay ?? latency), .response(response, id: id, peer)))
     }
 }

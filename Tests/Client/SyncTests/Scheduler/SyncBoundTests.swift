@@ -34,6 +34,12 @@ struct SyncBoundTests {
         try expectBound(milliseconds: milliseconds, teams: teams(of: ReceiptsStrategy.all), of: FaultyReceipts.time)
     }
 
+    @Test func withFortyPeersThatKeepTheWorkerBusy() throws {
+        let strategies = ReceiptsStrategy.all.filter { $0.rest == .endless && $0.delay < .milliseconds(100) }
+        let teams = strategies.map { Array(repeating: $0, count: 40) }
+        try expectBound(milliseconds: 200, teams: teams, of: FaultyReceipts.time)
+    }
+
     @Test func withFortyPeers() throws {
         let strategies = FaultyStrategy.all.filter {
             $0.moves.last == .hang && (Self.isLong || $0.stay == .milliseconds(2_800))
