@@ -43,7 +43,7 @@ struct FaultSequenceTests {
     @Test(
         arguments: [
             ("{ do: 'crash', nodes: 2, background: true }, { do: 'advance_time', by: '1d' }", [.disrupt, .advance]),
-            ("{ do: 'advance_time', by: '1d', background: true }, { do: 'crash', nodes: 1 }", [.advance, .disrupt]),
+            ("{ do: 'advance_time', by: '1d', background: true }, { do: 'crash', nodes: 2 }", [.advance, .disrupt]),
         ] as [(String, [ControlRequest.Command])])
     func faultsAndNodeActionsKeepTheirOrder(steps: String, commands: [ControlRequest.Command]) async throws {
         let layout = try options.layout()

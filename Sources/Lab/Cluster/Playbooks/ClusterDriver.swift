@@ -5,8 +5,8 @@ import Synchronization
 
 /// Performs the actions of a `RunMachine` on a cluster, in real time.
 ///
-/// A node action starts once the faults before it are in force. A fault that halts a node waits for the earlier actions on that node,
-/// but only briefly, because the node may not respond.
+/// A node action starts once the faults before it are in force. A fault waits for the earlier actions on running nodes, but only briefly,
+/// because a node may not respond.
 final class ClusterDriver: Sendable {
     private enum Order {
         case disrupt([Disruption])
@@ -59,7 +59,7 @@ final class ClusterDriver: Sendable {
                 switch order {
                 case .perform(let nodeAction): state.withLock { $0.nodeActions.append(nodeAction) }
                 case .disrupt(let disruptions):
-                    await finishActions { disruptions.fault(of: $0).life > told.fault(of: $0).life }
+                    await finishActions { told.fault(of: $0).life == .running }
                     await apply(disruptions, control)
                     for line in disruptions.news(since: told, roster) { tell(line, second) }
                     told = disruptions
@@ -69,9 +69,9 @@ final class ClusterDriver: Sendable {
         await performed
     }
 
-    private func finishActions(where isHalted: (_ node: Int) -> Bool) async {
+    private func finishActions(on isRunning: (_ node: Int) -> Bool) async {
         let deadline = ContinuousClock.now + Self.maxWaitForActions
-        while state.withLock(\.nodeActions).contains(where: { isHalted($0.node) }), .now < deadline {
+        while state.withLock(\.nodeActions).contains(where: { isRunning($0.node) }), .now < deadline {
             do { try await Task.sleep(for: Self.pollInterval) } catch { return }
         }
     }
