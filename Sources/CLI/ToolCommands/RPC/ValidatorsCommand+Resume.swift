@@ -109,7 +109,11 @@ extension ValidatorsCommand {
             if peers == [] { print("peers          none, so no other node's head was compared") }
             for peer in peers ?? [] {
                 // A peer announces only the blocks that this node lacks, so a lower head may be outdated.
-                let state = peer["isAhead"] == .bool(true) ? "ahead, head \(number(peer["head"]))" : "no later block"
+                let isHigher = UInt64(number(peer["head"])) ?? 0 > UInt64(number(result["head"])) ?? 0
+                let state =
+                    peer["isAhead"] == .bool(true)
+                    ? "head \(number(peer["head"])), ahead"
+                    : isHigher ? "head \(number(peer["head"])), on a lighter branch" : "no later block"
                 print("peer           \(peer["id"]?.string ?? ""): \(state)")
             }
             switch result["outcome"]?.string.map(SigningStatus.Outcome.init) {
