@@ -113,7 +113,7 @@ extension ValidatorsCommand {
                 let state =
                     peer["isAhead"] == .bool(true)
                     ? "head \(number(peer["head"])), ahead"
-                    : isHigher ? "head \(number(peer["head"])), on a lighter branch" : "no later block"
+                    : isHigher ? "head \(number(peer["head"])), but no better chain" : "no later block"
                 print("peer           \(peer["id"]?.string ?? ""): \(state)")
             }
             switch result["outcome"]?.string.map(SigningStatus.Outcome.init) {

@@ -9,7 +9,9 @@ struct ConnectionTimers: Sendable {
     /// When the peer must have read the waiting output; nil if there is none.
     private var write: Instant?
     /// When the socket is closed after the end of the connection, even if output remains.
-    var flush = Instant.distantFuture
+    private(set) var flush = Instant.distantFuture
+    /// Whether the node is stopping. The remaining output then has time for as long as the peer keeps reading it.
+    private var isQuitting: Bool = false
 
     /// Whether the peer is reading, but so slowly that further output is queued.
     private var isOutputSlow: Bool = false
@@ -36,6 +38,11 @@ struct ConnectionTimers: Sendable {
         read = min(read, now + limits.answer)
     }
 
+    mutating func flushBegan(_ now: Instant, isQuitting: Bool) {
+        flush = now + limits.flush
+        self.isQuitting = isQuitting
+    }
+
     mutating func outputBegan(_ now: Instant) { if write == nil { write = now + limits.write } }
 
     mutating func outputTaken() {
@@ -46,6 +53,7 @@ struct ConnectionTimers: Sendable {
     /// Restarts the read and write timeouts while output is queued. The read timeout restarts too, because the peer
     /// can't answer a ping that is still queued, and this node may have stopped reading from it.
     mutating func outputProgressed(_ now: Instant) {
+        if isQuitting { flush = now + limits.flush }
         guard write != nil, ping != nil else { return }
         write = now + limits.write
         read = now + limits.idle

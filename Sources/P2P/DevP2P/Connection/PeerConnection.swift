@@ -52,9 +52,6 @@ package struct PeerConnection: ~Copyable, Sendable {
     /// Whether and when to close the socket.
     package internal(set) var ending = Ending.open
 
-    /// Whether the node is stopping. The remaining output then has time for as long as the peer keeps reading it.
-    private var isQuitting: Bool = false
-
     /// Whether payloads are compressed: both ends support a version of the base protocol with snappy.
     var isCompressed = true
 
@@ -222,10 +219,7 @@ package struct PeerConnection: ~Copyable, Sendable {
     // MARK: Input from the driver
 
     /// The socket has accepted a part of the bytes from `takeBytes`, so the peer is still reading.
-    package mutating func outputProgressed(now: Instant) {
-        timers.outputProgressed(now)
-        if isQuitting { timers.flush = now + limits.flush }
-    }
+    package mutating func outputProgressed(now: Instant) { timers.outputProgressed(now) }
 
     /// The peer has closed the TCP connection, or TCP has failed.
     package mutating func remoteClosed(now: Instant) {
@@ -280,8 +274,7 @@ package struct PeerConnection: ~Copyable, Sendable {
         events.append(.closed(cause))
         if tells {
             ending = .flushing
-            isQuitting = reason == .quitting
-            timers.flush = now + limits.flush
+            timers.flushBegan(now, isQuitting: reason == .quitting)
         } else {
             finish()
         }
