@@ -99,7 +99,7 @@ public final class P2PNode: Sendable {
     }
 
     /// Disconnects from all peers and closes the ports. Messages that `send` has accepted leave first, for as long as their peer keeps
-    /// reading. Published messages get two seconds, after which the subscribers that lack some lag.
+    /// reading and isn't relayed. Published messages get two seconds, after which the subscribers that lack some lag.
     ///
     /// Running request handlers are cancelled. They and the peers get `NodeServiceConfiguration.stopTimeout`, by default 30 seconds here.
     public func stop() async {

@@ -236,7 +236,7 @@ package struct RecordDownloader: Sendable {
     }
 
     /// Whether memory allows another request. A response has about 2 MB, so those that are being checked count too. Other peers'
-    /// requests and partial receipts don't count against a takeover or the fastest peer.
+    /// requests, and the checks of continued receipts, don't count against a takeover or the fastest peer.
     private func hasRoom(for offer: DownloadOffer, _ now: Instant, _ scheduler: DownloadScheduler) -> Bool {
         let isExempt = !offer.takes.isEmpty || scheduler.isFastest(offer, now: now)
         let count =

@@ -43,6 +43,8 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
 
     /// The peer must read this much of a large write within each `ConnectionLimits.write`.
     private static let progressBytes: Int = 64 << 10
+    /// The same for the last output, whose timeout is shorter.
+    private static let finalProgressBytes: Int = 4 << 10
 
     let id: ConnectionID
     let role: Role
@@ -313,13 +315,12 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         }
         guard var buffer else { return }
         setup.bytes.addSent(buffer.readableBytes)
-        while buffer.readableBytes > Self.progressBytes, let part = buffer.readSlice(length: Self.progressBytes) {
+        let isOpen = connection?.status.ending ?? .open == .open
+        let step = isOpen ? Self.progressBytes : Self.finalProgressBytes
+        while buffer.readableBytes > step, let part = buffer.readSlice(length: step) {
             context.write(wrapOutboundOut(part)).whenSuccess { self.outputProgressed() }
         }
-        guard let ending = connection?.status.ending, ending != .open else {
-            context.writeAndFlush(wrapOutboundOut(buffer), promise: nil)
-            return
-        }
+        guard !isOpen else { return context.writeAndFlush(wrapOutboundOut(buffer), promise: nil) }
         stage = .draining
         let written = context.eventLoop.makePromise(of: Void.self)
         written.futureResult.whenComplete { _ in self.closeOutput() }
