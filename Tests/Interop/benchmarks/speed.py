@@ -17,7 +17,7 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import gossiping
 import heavy_blocks
@@ -40,6 +40,7 @@ CHART = ROOT / "docs/images/propagation.svg"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
 ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "gossip", "import", "cluster"]
 ROWS += ["busy", "growth", "large", "heavy", "traces", "validator", "propagation", "drawn", "distant-sync", "pool"]
+ROWS += ["amsterdam", "reorg"]
 
 
 @dataclass(frozen=True)
@@ -53,6 +54,8 @@ class Sizes:
     busy_blocks: int
     heavy: heavy_blocks.HeavyChain
     network_nodes: int
+    # In a block of token transfers.
+    transfers: int = 1_000
 
 
 FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256, 4_200, heavy_blocks.HeavyChain(3_000_000, 128, 96, 2), 24)
@@ -74,8 +77,8 @@ class Comparison:
 
     def run(self) -> Iterator[Figure]:
         groups = [(ROWS[:4], self.history), (ROWS[4:6], self.state), (ROWS[6:8], self.reads)]
-        groups += [(["rpc"], self.rpc), (["gossip"], self.gossip), (["import"], self.imports), (["cluster"], self.cluster)]
-        groups += [(["busy"], self.busy), (["growth"], self.growth), (["traces"], self.traces)]
+        groups += [(["rpc"], self.rpc), (["gossip"], self.gossip), (["import", "amsterdam"], self.imports), (["reorg"], self.reorgs)]
+        groups += [(["cluster"], self.cluster), (["busy"], self.busy), (["growth"], self.growth), (["traces"], self.traces)]
         groups += [(["large", "heavy"], self.large_state), (["validator"], self.validator), (["propagation"], self.propagation)]
         groups += [(["drawn"], self.drawn), (["distant-sync"], self.distant_sync), (["pool"], self.pool)]
         for names, rows in groups:
@@ -190,14 +193,15 @@ class Comparison:
             yield Figure("disk", f"table {name} per busy block", is_bytes=True, turns={OURS: [sizes[name] / chain.blocks]})
 
     def traces(self) -> Iterator[Figure]:
-        count = self.sizes.imported_blocks
+        chain = importing.TokenChain(self.sizes.imported_blocks, self.sizes.transfers)
         untraced = len(self.rounds) * self.count(indexing.UNTRACED_BLOCKS)
-        with ExitStack() as stack, open(importing.payloads(self.contenders[OURS], count, count)) as file:
-            blocks = [json.loads(line) for line in itertools.islice(file, 1 + untraced + indexing.FEE_BLOCKS)]
+        with ExitStack() as stack, open(chain.payloads(self.contenders[OURS])) as file:
+            branches = [json.loads(line) for line in itertools.islice(file, 1 + untraced + indexing.FEE_BLOCKS)]
             nodes = {}
             for title, one in self.contenders.items():
-                nodes[title] = stack.enter_context(one.node(None, "--http.api", "eth,net,debug", genesis=importing.GENESIS))
-                importing.import_blocks(nodes[title], blocks, is_pooled=False)
+                nodes[title] = stack.enter_context(one.node(None, "--http.api", "eth,net,debug", genesis=chain.genesis()))
+                chain.import_branches(nodes[title], branches)
+            blocks = [parameters[0] for ((_, parameters),) in branches]
             yield from self.measured(nodes, indexing.traces_and_fees(blocks, blocks[1 : 1 + untraced]))
 
     def rpc(self) -> Iterator[Figure]:
@@ -277,28 +281,46 @@ class Comparison:
         yield from (answer, complete)
 
     def imports(self) -> Iterator[Figure]:
-        """Each of eight turns imports the next eighth of the chain."""
-        count = self.sizes.imported_blocks
-        for name, is_pooled, period in (
-            ("a block of pooled transactions", True, count),
-            ("a block of unknown transactions", False, count),
-            ("a block that doesn't grow the state", True, 4),
-        ):
-            path = importing.payloads(self.contenders[OURS], count, period)
-            cost = Figure("import", f"{name}, CPU time", least_ratio=2)
-            elapsed = Figure("import", f"{name}, elapsed time", least_ratio=1.5)
-            with ExitStack() as stack, open(path) as file:
-                nodes = {title: stack.enter_context(one.node(genesis=importing.GENESIS)) for title, one in self.contenders.items()}
-                for number, size in enumerate([1] + 8 * [count // 8]):
-                    blocks = [json.loads(line) for line in itertools.islice(file, size)]
-                    for title in order(self.titles, number):
-                        seconds, cpu = importing.import_blocks(nodes[title], blocks, is_pooled)
-                        if number > 0:
-                            elapsed.add(title, seconds)
-                            cost.add(title, cpu)
-            for title, turns in cost.turns.items():
-                progress(f"{cost.name} of {title} by turn, in ms: " + " ".join(f"{1e3 * one:.0f}" for one in turns))
-            yield from (cost, elapsed)
+        chain = importing.TokenChain(self.sizes.imported_blocks, self.sizes.transfers)
+        if "import" in self.rows:
+            yield from self.imported("a block of pooled transactions", chain, 3.3, is_pooled=True)
+            yield from self.imported("a block of unknown transactions", chain, 2.5)
+            yield from self.imported("a block that doesn't grow the state", replace(chain, period=4), 2.5)
+        if "amsterdam" in self.rows:
+            chain = replace(chain, is_amsterdam=True)
+            yield from self.imported("an Amsterdam block of pooled transactions", chain, 3.3, is_pooled=True)
+            yield from self.imported("an Amsterdam block of unknown transactions", chain, 2.5)
+
+    def reorgs(self) -> Iterator[Figure]:
+        for name, depth in (("a reorg of one block", 1), ("a reorg of ten blocks", 10)):
+            rounds = max(1, self.sizes.imported_blocks // 64 // depth)
+            yield from self.imported(name, importing.TokenChain(8 * rounds * depth, self.sizes.transfers, reorg_depth=depth), 2.5)
+
+    def imported(self, name: str, chain: importing.TokenChain, cpu_goal: float, is_pooled: bool = False) -> Iterator[Figure]:
+        """Each of eight turns imports the next eighth of the chain. If it has reorgs, only those are measured."""
+        cost = Figure("import", f"{name}, CPU time", least_ratio=cpu_goal)
+        elapsed = Figure("import", f"{name}, elapsed time", least_ratio=2)
+        with ExitStack() as stack, open(chain.payloads(self.contenders[OURS])) as file:
+            nodes = {title: stack.enter_context(one.node(genesis=chain.genesis())) for title, one in self.contenders.items()}
+            deployment = json.loads(next(file))
+            for node in nodes.values():
+                chain.import_branches(node, [deployment])
+            for number in range(8):
+                runs = [
+                    [json.loads(line) for line in itertools.islice(file, chain.reorg_depth + 1)]
+                    for _ in range(chain.blocks // 8 // (chain.reorg_depth or 1))
+                ]
+                for title in order(self.titles, number):
+                    times = []
+                    for *replaced, branch in runs:
+                        if replaced:
+                            chain.import_branches(nodes[title], replaced)
+                        times.append(chain.import_branches(nodes[title], [branch], is_pooled))
+                    for figure, values in zip((elapsed, cost), zip(*times, strict=True), strict=True):
+                        figure.add(title, statistics.mean(values))
+        for title, turns in cost.turns.items():
+            progress(f"{cost.name} of {title} by turn, in ms: " + " ".join(f"{1e3 * one:.0f}" for one in turns))
+        yield from (cost, elapsed)
 
     def large_state(self) -> Iterator[Figure]:
         """A turn imports an eighth of the blocks of random changes, or one block of another kind."""
@@ -388,16 +410,19 @@ def main() -> None:
     parser.add_argument("--old", metavar="PATH", help="an earlier starling, for a further column")
     parser.add_argument("--floor", metavar="PATH", help="the path of starling-bench-floor; by default it is built")
     parser.add_argument("--quick", action="store_true", help="small chains, and three short turns")
+    parser.add_argument("--transfers", type=int, metavar="COUNT", help="in a block of import, amsterdam, reorg and traces (1000)")
     parser.add_argument("--save", action="store_true", help="write them to Tools/Benchmarks/Results; needs --geth")
     options = parser.parse_args()
-    if options.save and (options.quick or not options.geth):
-        parser.error("--save needs --geth, and doesn't go with --quick")
+    if options.save and (options.quick or options.transfers or not options.geth):
+        parser.error("--save needs --geth, and doesn't go with --quick or --transfers")
+    sizes = QUICK if options.quick else FULL
+    sizes = replace(sizes, transfers=options.transfers or sizes.transfers)
     programs = {OURS: options.starling, GETH: options.geth, OLD: options.old}
     with tempfile.TemporaryDirectory() as folder, ExitStack() as stack:
         contenders = [Contender(title, path, folder, options.cache, title == GETH) for title, path in programs.items() if path]
         for contender in contenders:
             stack.enter_context(contender)
-        comparison = Comparison(contenders, QUICK if options.quick else FULL, options.rows, options.floor)
+        comparison = Comparison(contenders, sizes, options.rows, options.floor)
         figures = list(comparison.run())
     print(table(figures, comparison.titles + ([propagation.SHORTEST] if any(one.group == "propagation" for one in figures) else []), GETH))
     if options.json:

@@ -10,10 +10,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import precompile_calls
-from beacon import VERSIONS, Beacon, Engine
-from chains import SENDERS, START, genesis, signed
+from beacon import Beacon
+from chains import SENDERS, START, signed
 from coding import keccak
 from contenders import Contender, cached, keep
+from importing import amsterdam_genesis, beacon_of, build
 from large_state import in_trie_order
 from nodes import Node, settle
 from precompile_calls import repeated
@@ -29,12 +30,6 @@ SLOTS_PER_BLOCK = 4_400
 FILL, WARM_UP, RANDOM = "filling the state", "warm-up", "random changes"
 STORE, LOGGER, CALLER = (bytes([byte]) * 20 for byte in (0xA1, 0xA2, 0xA3))
 FIRST_CONTRACT, FIRST_CALLER = 1 << 100, 1 << 101
-SYSTEM_CONTRACTS = [
-    "00000961ef480eb55e80d19ad83579a64c007002",
-    "0000bbddc7ce488642fb579f8b00f3a590007251",
-    "0000bff46984e3725691fa540a8c7589300d8282",
-    "000064d678505ad48f8ccb093bc65613800e8282",
-]
 PRECOMPILE_CALLERS = {(FIRST_CALLER + index).to_bytes(20, "big"): one for index, one in enumerate(precompile_calls.callers())}
 
 CODES = {
@@ -84,16 +79,11 @@ class HeavyChain:
         return START + 12 * (len(range(0, self.slots, SLOTS_PER_BLOCK)) + 1)
 
     def genesis(self) -> dict:
-        base, forks = json.loads(genesis()), ["cancun", "prague", "osaka", "amsterdam"]
-        blobs = {"target": 6, "max": 9, "baseFeeUpdateFraction": 5007716}
-        config = {f"{fork}Time": self.amsterdam_time for fork in forks} | {"blobSchedule": dict.fromkeys(forks, blobs)}
-        codes = dict.fromkeys(SYSTEM_CONTRACTS, "00") | {address.hex(): code.hex() for address, code in CODES.items()}
+        codes = {address.hex(): code.hex() for address, code in CODES.items()}
         # Each jumps once, so that its code must be analysed.
         noise = random.Random(1)
         codes |= {f"{FIRST_CONTRACT + index:040x}": "6003565b00" + noise.randbytes(65_531).hex() for index in range(LARGE_CONTRACTS)}
-        alloc = {address: {"balance": "0x0", "nonce": "0x1", "code": "0x" + code} for address, code in codes.items()}
-        config["depositContractAddress"] = "0x" + "dd" * 20
-        return base | {"config": base["config"] | config, "alloc": base["alloc"] | alloc, "gasLimit": hex(GAS_LIMIT)}
+        return amsterdam_genesis(self.amsterdam_time, codes) | {"gasLimit": hex(GAS_LIMIT)}
 
     def calls(self) -> Iterator[tuple[str, list[tuple[bytes, int, bytes]]]]:
         """The kind of each block, and the recipient, gas and input of its transactions."""
@@ -126,7 +116,7 @@ class HeavyChain:
                 for kind, calls in self.calls():
                     raw = []
                     for index, (to, gas, data) in enumerate(calls):
-                        raw.append("0x" + signed(index % SENDERS, nonces[index % SENDERS], to, 0, gas, data).hex())
+                        raw.append(signed(index % SENDERS, nonces[index % SENDERS], to, 0, gas, data))
                         nonces[index % SENDERS] += 1
                     print(json.dumps([kind, *build(node, beacon, raw)]), file=file)
 
@@ -135,8 +125,7 @@ class HeavyChain:
         return cached(builder.cache / f"heavy-payloads-{version}.jsonl", make)
 
     def beacon(self, node: Node) -> Beacon:
-        head, config = node.block(), {"shanghaiTime": 0, "amsterdamTime": self.amsterdam_time}
-        return Beacon({"config": config} | head, head["hash"], Engine(node.engine, node.secret))
+        return beacon_of(node, amsterdam_genesis(self.amsterdam_time, {}))
 
     def import_blocks(self, node: Node, blocks: Iterable[list]) -> tuple[float, float]:
         """Makes each block the head. Returns the mean elapsed time of both calls, and the mean CPU time with all background work."""
@@ -159,18 +148,3 @@ class HeavyChain:
                 keep(node, folder)
 
         return cached(contender.cache / f"{payloads.stem}-{contender.build}", make)
-
-
-def build(node: Node, beacon: Beacon, transactions: list[str]) -> tuple[int, list]:
-    """Adds a block in which all transactions succeed. Returns the version and parameters of `engine_newPayload`."""
-    beacon.time += 12
-    attributes = beacon.attributes(beacon.time)
-    built = node.call("testing_buildBlockV1", beacon.head, attributes, transactions, "0x")
-    version, parameters = VERSIONS[beacon.fork(beacon.time)][1], [built["executionPayload"]]
-    if version > 2:
-        parameters += [[], attributes["parentBeaconBlockRoot"], built["executionRequests"]]
-    assert all(status["status"] == "VALID" for status in beacon.tell(beacon.engines[0], version, parameters))
-    beacon.head = parameters[0]["blockHash"]
-    last = node.receipt("0x" + keccak(bytes.fromhex(transactions[-1][2:])).hex())
-    assert last["status"] == "0x1", "a transaction has failed"
-    return version, parameters
