@@ -98,9 +98,7 @@ struct RecordCheck {
             // They are dropped. They prove the response invalid only if they must belong to this block.
             return result.isValid = !isCertain
         }
-        result.partial = PartialReceipts(
-            block: request.blocks[index], receipts: receipts, isCertain: isCertain,
-            since: request.partial?.since ?? request.sentAt)
+        result.partial = PartialReceipts(block: request.blocks[index], receipts: receipts, isCertain: isCertain)
     }
 
     /// Whether a block's gas could have paid for the receipts. Refunds hide up to a fifth of the gas, or half before London.

@@ -31,7 +31,6 @@ package struct RecordDownloader: Sendable {
         let blocks: [BlockID]
         /// The receipts of the first block that have already arrived.
         var partial: PartialReceipts?
-        var sentAt = Instant(nanoseconds: 0)
     }
 
     /// A block whose record isn't stored.
@@ -207,8 +206,10 @@ package struct RecordDownloader: Sendable {
             (urgent + missing).contains(where: { $0.block == partial.block }),
             hasRoomForPartial(of: offer.peer, scheduler)
         else { return }
-        let id = send(Request(blocks: [partial.block], partial: partial, sentAt: now), offer, &scheduler)
-        update { if $0.block == partial.block, $0.request == nil { $0.request = id } }
+        let rest = Request(blocks: [partial.block], partial: partial)
+        let id = send(rest, offer, since: request.waitingSince, now, &scheduler)
+        // Only a pending request can be taken over, and overlapping checks of other parts would hold the block for ever.
+        update { if $0.block == partial.block { $0.request = id } }
     }
 
     mutating func proceed(_ now: Instant, _ scheduler: inout DownloadScheduler) {
@@ -257,12 +258,11 @@ package struct RecordDownloader: Sendable {
         for index in missing.indices { change(&missing[index]) }
     }
 
-    private mutating func send(_ content: Request, _ offer: DownloadOffer, _ scheduler: inout DownloadScheduler)
-        -> UInt64
-    {
-        let id = scheduler.ask(
-            offer, for: .records(content), size: content.blocks.count, since: content.partial?.since,
-            now: content.sentAt)
+    private mutating func send(
+        _ content: Request, _ offer: DownloadOffer, since: Instant? = nil, _ now: Instant,
+        _ scheduler: inout DownloadScheduler
+    ) -> UInt64 {
+        let id = scheduler.ask(offer, for: .records(content), size: content.blocks.count, since: since, now: now)
         let hashes = content.blocks.map(\.hash)
         if offer.usesSnap {
             let request = SnapRequest.accessLists(hashes, bytes: UInt64(StateServer.maxBytes))
@@ -292,8 +292,7 @@ extension RecordDownloader: Downloader {
             indices = choose(missing, upTo: offer.latest.map { $0 + min(Self.rangeLag, .max - $0) } ?? .max)
         }
         guard !indices.isEmpty else { return false }
-        let id = send(
-            Request(blocks: indices.map { (isUrgent ? urgent : missing)[$0].block }, sentAt: now), offer, &scheduler)
+        let id = send(Request(blocks: indices.map { (isUrgent ? urgent : missing)[$0].block }), offer, now, &scheduler)
         for index in indices {
             if isUrgent { urgent[index].request = id } else { missing[index].request = id }
         }

@@ -3,7 +3,6 @@ package import StarlingEthWire
 import StarlingKeyValue
 import StarlingPrimitives
 package import StarlingRLP
-import StarlingSansIO
 import StarlingStorage
 
 /// The records of a block that its header commits to, so that any peer can send them.
@@ -90,8 +89,6 @@ struct PartialReceipts: Sendable {
     let receipts: [Receipt]
     /// Whether the receipts must belong to `block`. If the peer may have omitted blocks, they may be a later block's.
     let isCertain: Bool
-    /// When the first part was requested. Further parts don't renew the peer's exclusive time for the block.
-    let since: Instant
 }
 
 /// The blocks whose records a node keeps.
