@@ -148,8 +148,8 @@ struct RecordDownloaderTests {
         downloader.received(.receipts(list), requestID: id, from: request.peer, now: now)
     }
 
-    @Test("partial receipts are continued although the peer got other work during their check")
-    func partsBesideOtherWork() throws {
+    @Test("a peer finishes partial receipts before it gets other work")
+    func partsBeforeOtherWork() throws {
         let records = try Records([(1...5).map { receipt($0, bytes: 3 << 20) }] + (1...40).map { [receipt($0)] })
         var downloader = Standalone(records: .receipts)
         downloader.peerJoined(peer(1), now: now)
@@ -157,10 +157,10 @@ struct RecordDownloaderTests {
         let first = try #require(step(&downloader, records, now: now).requests.first)
         try answer(first, &downloader, records, now: now + .seconds(2))
         let requests = step(&downloader, records, now: now + .seconds(2)).requests
-        #expect(requests.count == 2, "new work, and the continuation")
+        #expect(requests.count == 1 && downloader.scheduler.pending.map(\.content.hasPartialReceipts) == [true])
         try answer(try #require(requests.last), &downloader, records, now: now + .seconds(4))
         let hash = try #require(try records.bare.canonicalHash(1))
-        _ = step(&downloader, records, now: now + .seconds(4))
+        #expect(!step(&downloader, records, now: now + .seconds(4)).requests.isEmpty)
         #expect(try records.bare.receipts(hash) == records.receipts[0])
     }
 

@@ -57,7 +57,7 @@ package struct RecordDownloader: Sendable {
     /// The blocks from `fetch`, which have priority.
     private var urgent = Deque<Missing>()
     /// The answered requests whose checks haven't ended, oldest first. The last ones wait for a worker.
-    private var unchecked: [DownloadRequest] = []
+    private var unchecked: [(request: DownloadRequest, endsInPart: Bool)] = []
     private var waitingChecks: Deque<RecordTask> = []
     /// The next block to look up; nil for the first one without a record, which the store knows.
     private var next: UInt64?
@@ -141,7 +141,7 @@ package struct RecordDownloader: Sendable {
         scheduler.resize(after: request, count: records.count)
         // During the check, no peer may take them over from a copy of this request.
         update { if answered.contains($0.block) { $0.request = request.id } }
-        unchecked.append(request)
+        unchecked.append((request, records.endsInPart))
         waitingChecks.append(RecordTask(kind: kind, work: .check(records, content, request)))
     }
 
@@ -167,10 +167,10 @@ package struct RecordDownloader: Sendable {
             missing += blocks.filter { !wanted.excludes($0) }.map { Missing(block: $0) }
             self.next = order == .oldestFirst ? max(next, wanted.first) : next
         case .checked(let checked, let content, let request):
-            unchecked.removeAll { $0.id == request.id }
+            unchecked.removeAll { $0.request.id == request.id }
             self.checked(checked, content, request, now, &scheduler)
         case .failed(let error, let request):
-            if let request { unchecked.removeAll { $0.id == request.id } } else { isLookingUp = false }
+            if let request { unchecked.removeAll { $0.request.id == request.id } } else { isLookingUp = false }
             // After a pause, everything is looked up again, as after a restart.
             resumesAt = now + Self.diskPause
             isLookUpStale = isLookingUp
@@ -242,15 +242,24 @@ package struct RecordDownloader: Sendable {
         let isExempt = !offer.takes.isEmpty || scheduler.isFastest(offer, now: now)
         let count =
             isExempt
-            ? unchecked.count { !$0.content.hasPartialReceipts } : unchecked.count + scheduler.pendingCount(of: lane)
+            ? unchecked.count { !$0.request.content.hasPartialReceipts }
+            : unchecked.count + scheduler.pendingCount(of: lane)
         return count < scheduler.lanes[lane.rawValue].policy.maxCount
     }
 
     /// Whether memory allows keeping another block's partial receipts until their rest arrives. Each peer may always have one, so
     /// that others can't keep it from finishing a block.
     private func hasRoomForPartial(of peer: Peer, _ scheduler: DownloadScheduler) -> Bool {
-        let holders = (scheduler.pending + unchecked).filter { $0.kind == lane && $0.content.hasPartialReceipts }
+        let holders = (scheduler.pending + unchecked.map(\.request)).filter {
+            $0.kind == lane && $0.content.hasPartialReceipts
+        }
         return holders.count < scheduler.lanes[lane.rawValue].policy.maxCount || !holders.contains { $0.peer == peer }
+    }
+
+    /// Whether a peer has begun a block's receipts. Parts can't be verified, so it gets no other work until it has finished.
+    private func owesRest(_ peer: Peer, _ scheduler: DownloadScheduler) -> Bool {
+        unchecked.contains { $0.endsInPart && $0.request.peer == peer }
+            || scheduler.pending.contains { $0.kind == lane && $0.peer == peer && $0.content.hasPartialReceipts }
     }
 
     private mutating func update(_ change: (inout Missing) -> Void) {
@@ -277,7 +286,7 @@ package struct RecordDownloader: Sendable {
 
 extension RecordDownloader: Downloader {
     mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
-        guard hasRoom(for: offer, now, scheduler) else { return false }
+        guard hasRoom(for: offer, now, scheduler), !owesRest(offer.peer, scheduler) else { return false }
         func choose(_ list: Deque<Missing>, upTo last: UInt64) -> [Int] {
             let open = list.indices.lazy.filter { list[$0].request == nil || offer.isFor(list[$0].request) }
             let chosen = Array(

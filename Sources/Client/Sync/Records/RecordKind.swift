@@ -73,6 +73,9 @@ package enum EncodedRecords: Sendable {
         }
     }
 
+    /// Whether the last block's receipts are incomplete.
+    var endsInPart: Bool { if case .receipts(let receipts) = self { receipts.isLastIncomplete } else { false } }
+
     /// The size in bytes.
     var byteCount: Int {
         switch self {
