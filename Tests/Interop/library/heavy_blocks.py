@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+import importing
 import precompile_calls
 from beacon import Beacon
 from chains import SENDERS, START, signed
@@ -120,7 +121,7 @@ class HeavyChain:
                         nonces[index % SENDERS] += 1
                     print(json.dumps([kind, *build(node, beacon, raw)]), file=file)
 
-        sources = b"".join(Path(file).read_bytes() for file in (__file__, precompile_calls.__file__))
+        sources = b"".join(Path(file).read_bytes() for file in (__file__, importing.__file__, precompile_calls.__file__))
         version = keccak(sources + repr(self).encode()).hex()[:8]
         return cached(builder.cache / f"heavy-payloads-{version}.jsonl", make)
 

@@ -40,8 +40,12 @@ def amsterdam_genesis(moment: int, codes: dict[str, str]) -> dict:
 
 
 def beacon_of(node: Node, chain_genesis: dict | None = None) -> Beacon:
+    """A consensus client that is connected already, and finalizes nothing."""
     head, config = node.block(), (chain_genesis or json.loads(genesis()))["config"]
-    return Beacon({"config": config} | head, head["hash"], Engine(node.engine, node.secret))
+    beacon = Beacon({"config": config} | head, head["hash"], Engine(node.engine, node.secret))
+    beacon.safe = beacon.finalized = ZERO
+    beacon.engines[0].connection.connect()
+    return beacon
 
 
 def build(node: Node, beacon: Beacon, transactions: list[bytes]) -> Payload:
@@ -126,7 +130,6 @@ class TokenChain:
         With `is_pooled`, the node first receives the last block's transactions, which isn't measured.
         """
         beacon, seconds, cpu = beacon_of(node, self.genesis()), 0.0, 0.0
-        beacon.safe = beacon.finalized = ZERO
         for *earlier, (version, parameters) in branches:
             if is_pooled:
                 fill_pool(node, [bytes.fromhex(text[2:]) for text in parameters[0]["transactions"]])
