@@ -98,8 +98,8 @@ public final class P2PNode: Sendable {
         return P2PNode(service, name: name, handlers: handlers)
     }
 
-    /// Disconnects from all peers and closes the ports. Messages that `send` has accepted leave first, for as long as their peer keeps
-    /// reading and isn't relayed. Published messages get two seconds, after which the subscribers that lack some lag.
+    /// Disconnects from all peers and closes the ports. Messages that `send` has accepted leave first, if their peer isn't relayed
+    /// and reads at least 0.3 Mbit/s. Published messages get two seconds, after which the subscribers that lack some lag.
     ///
     /// Running request handlers are cancelled. They and the peers get `NodeServiceConfiguration.stopTimeout`, by default 30 seconds here.
     public func stop() async {
