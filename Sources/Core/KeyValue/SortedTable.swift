@@ -17,11 +17,13 @@ struct SortedTable: Sendable {
     }
 
     mutating func set(_ key: [UInt8], to value: [UInt8]) {
+        let value = Self.fitted(value)
         let place = self.place(of: key)
         if place.isFound {
             chunks[place.chunk][place.index].value = value
             return
         }
+        let key = Self.fitted(key)
         count += 1
         guard !chunks.isEmpty else {
             chunks = [[(key, value)]]
@@ -70,6 +72,11 @@ struct SortedTable: Sendable {
             place.index += reverse ? -1 : 1
             left -= 1
         }
+    }
+
+    /// Returns the bytes without the spare capacity that their encoder has reserved, which the table would keep.
+    private static func fitted(_ bytes: [UInt8]) -> [UInt8] {
+        bytes.capacity - bytes.count < 32 ? bytes : bytes.withUnsafeBytes { [UInt8]($0) }
     }
 
     // The position of the key, or that at which to insert it.

@@ -10,11 +10,11 @@ import StarlingStorage
 ///
 /// Most of the cost of an empty block is in its system calls and in hashing their writes. A run therefore executes its first blocks
 /// only until the request queues (EIP-7002, EIP-7251) have drained, and then its last block. For the blocks in between, it writes the
-/// block hashes (EIP-2935) directly, and records no beacon roots (EIP-4788), which are all zero here.
+/// block hashes (EIP-2935) and the timestamps of the beacon roots (EIP-4788) directly. The roots themselves are all zero here.
 ///
 /// All writes are committed with the last block. The earlier blocks keep the state root from before the run.
 struct EmptyBlockRun {
-    /// The length of the ring buffer of EIP-2935.
+    /// The length of the ring buffers of EIP-2935 and EIP-4788.
     private static let historyWindow: UInt64 = 8191
 
     private let start: ChainHead
@@ -39,21 +39,28 @@ struct EmptyBlockRun {
         var parent = start
         var outcome = ExecutionOutcome()
         var isIdle = false
-        var keepsHashes = false
-        var hashes: [Hash32: UInt256] = [:]
+        var keeping: [Address] = []
+        var skipped: [Address: [Hash32: UInt256]] = [:]
         for index in 0..<count {
             var header = try header(after: parent, interval: interval)
             let isLast = index == count - 1
-            let slot: Hash32 = UInt256(parent.number % Self.historyWindow).bigEndian
-            if isLast { try state.amend([AccountChange(SystemContracts.blockHashes, slots: hashes)]) }
+            let entries = Self.entries(of: header)
+            if isLast {
+                try state.amend(entries.map { AccountChange($0.contract, slots: skipped[$0.contract] ?? [:]) })
+            }
             if isLast || !isIdle {
                 (outcome, isIdle) = try execute(header, on: &state)
                 header.requestsHash = outcome.requests.map(ExecutionRequests.hash)
                 header.blockAccessListHash = outcome.accessList.map { Keccak256.hash($0) }
-                // False before Prague, or if the user has replaced the EIP-2935 contract.
-                keepsHashes = try state.slot(slot, of: SystemContracts.blockHashes).bigEndian == parent.hash
-            } else if keepsHashes {
-                hashes[slot] = UInt256(bigEndian: parent.hash)
+                // A contract keeps no entries before its fork, or if the user has replaced it.
+                keeping = []
+                for entry in entries where try state.slot(entry.slot, of: entry.contract) == entry.value {
+                    keeping.append(entry.contract)
+                }
+            } else {
+                for entry in entries where keeping.contains(entry.contract) {
+                    skipped[entry.contract, default: [:]][entry.slot] = entry.value
+                }
             }
             let diff = isLast ? try state.commit() : unchanged
             header.stateRoot = diff.root
@@ -61,6 +68,15 @@ struct EmptyBlockRun {
             try write(block, diff, accessList: outcome.accessList, durable: isLast)
             parent = ChainHead(hash: block.hash, header: header, totalDifficulty: start.totalDifficulty)
         }
+    }
+
+    /// What a block's system calls write to the ring buffers.
+    private static func entries(of header: Header) -> [(contract: Address, slot: Hash32, value: UInt256)] {
+        func slot(_ position: UInt64) -> Hash32 { UInt256(position % historyWindow).bigEndian }
+        return [
+            (SystemContracts.blockHashes, slot(header.number - 1), UInt256(bigEndian: header.parentHash)),
+            (SystemContracts.beaconRoots, slot(header.timestamp), UInt256(header.timestamp)),
+        ]
     }
 
     /// Runs a block's system calls. `isIdle` is true if the end-of-block calls had no effect, so that later blocks can

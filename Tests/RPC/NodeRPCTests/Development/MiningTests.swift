@@ -79,6 +79,10 @@ struct MiningTests {
                 let block = try await dev.block(UInt256(number).hexQuantity)
                 let query = "{'to':'\(SystemContracts.blockHashes)','data':'\(Dev.word(number))'}"
                 #expect(try await dev.call("eth_call", query) == block["hash"])
+                guard number > 0 else { continue }
+                let time = try #require(block["timestamp"]?.string.flatMap { UInt64($0.dropFirst(2), radix: 16) })
+                let lookUp = "{'to':'\(SystemContracts.beaconRoots)','data':'\(Dev.word(time))'}"
+                #expect(try await dev.call("eth_call", lookUp) == block["parentBeaconBlockRoot"])
             }
             #expect(
                 try await dev.call("eth_getBalance", "'\(Dev.bob)','0x12c'")
