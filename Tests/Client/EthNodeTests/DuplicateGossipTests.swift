@@ -29,7 +29,9 @@ import Testing
     }
 
     /// A node sends `sent`, and its peer then sends `answer`. Returns whether the node's connection passes that on.
-    private func isDelivered(_ answer: EthMessage, after sent: EthMessage, delay: Duration = .zero) throws -> Bool {
+    private func isDelivered(
+        _ answer: EthMessage, after sent: EthMessage, delay: Duration = .zero, isKept: Bool = false
+    ) throws -> Bool {
         let (first, second, now) = (try Stage.key(1), try Stage.key(2), Stage.start)
         let offered = try Stage(Forge.genesis()).node.localHello.capabilities
         let descriptor = try #require(offered.first { $0.name == EthVersion.eth69.name })
@@ -44,10 +46,16 @@ import Testing
         #expect(node.takeEvents(now: now).count == 2, "identified and ready")
         var outbound = OutboundMessage(sent, version: .eth69, capability: 0)
         outbound.gossipKeys = sent.gossipKeys
+        outbound.keepsDuplicates = isKept
         node.send([outbound], now: now)
         peer.send([OutboundMessage(answer, version: .eth69, capability: 0)], now: now)
         node.receive(peer.takeBytes()[...], now: now + delay)
         return !node.takeEvents(now: now + delay).isEmpty
+    }
+
+    @Test(arguments: [false, true]) func aNodeCanKeepDuplicates(isKept: Bool) throws {
+        let message = Self.message([try Self.transaction(0, isLegacy: false)], isPush: false)
+        #expect(try isDelivered(message, after: message, isKept: isKept) == isKept)
     }
 
     @Test(arguments: [false, true], [EthVersion.eth69, .eth72])

@@ -34,19 +34,62 @@ import Testing
         #expect(isPushed ? times[19] <= 3 : network.copyCount == 21 * 23)
     }
 
-    @Test func nearPeersGetMostPushesAndEveryPeerGetsSome() {
+    private func pushes(of count: Int, bytes: Int, chance: (Int, Double) -> Double = { $1 }) -> [Int] {
         let choice = PushChoice(hash: SipHash(key: (1, 2)), localID: makePeer(0).id)
-        let peers = (1...8).map { (id: makePeer($0).id, roundTrip: Duration.milliseconds($0)) }
-        let chosen = (0..<250).flatMap { choice.nearest(peers, of: 9, topic: [$0], bytes: 2_000) }
+        let roundTrips = (1..<count).map { Duration.milliseconds($0) }
+        return (0..<250).flatMap { choice.likeliest(roundTrips, of: count, topic: [$0], bytes: bytes, chance: chance) }
+    }
+
+    @Test func withoutEvidenceNearPeersGetMostPushesAndEveryPeerGetsSome() {
+        let chosen = pushes(of: 9, bytes: 2_000)
         #expect(Set(chosen).count == 8 && chosen.count { $0 == 0 } == 250)
     }
 
-    @Test(arguments: [(3, 120, 1.0...1), (3, 4_000, 0.55...0.68), (12, 120, 0.3...0.36)])
+    @Test func peersThatAlwaysSeemToLackTakeNeitherManyPushesNorAll() {
+        let chosen = pushes(of: 16, bytes: 2_000) { index, _ in index < 10 ? 1 : 0.5 }
+        #expect(Set(chosen).count > 12 && chosen.count == 250 * 6)
+    }
+
+    @Test(arguments: [(3, 120, 1.0...1), (3, 4_000, 0.6...0.72), (12, 4_000, 0.3...0.36)])
     func onlySmallTransactionsAmongFewPeersAreFlooded(count: Int, bytes: Int, share: ClosedRange<Double>) {
-        let choice = PushChoice(hash: SipHash(key: (1, 2)), localID: makePeer(0).id)
-        let peers = (1..<UInt64(count)).map { (id: makePeer($0).id, roundTrip: Duration.milliseconds($0)) }
-        let chosen = (0..<250).flatMap { choice.nearest(peers, of: count, topic: [$0], bytes: bytes) }
-        #expect(share.contains(Double(chosen.count) / Double(250 * peers.count)))
+        #expect(share.contains(Double(pushes(of: count, bytes: bytes).count) / Double(250 * (count - 1))))
+    }
+
+    /// The second peer has everything from the first one in time, and the third one doesn't. For the fourth one, it's the reverse.
+    @Test func aNodeLearnsWhoLacksTheTransactionsOfEachSource() {
+        let peers = (1...4).map { makePeer(UInt64($0)) }
+        var forecast = LackForecast()
+        var now = Instant(nanoseconds: 0)
+        let hashes = (1...22).map { Wallet($0).transfer(0).hash }
+        for (index, hash) in hashes.enumerated() {
+            now = now + .seconds(1)
+            forecast.settle(now: now)
+            forecast.arrived(hash, from: peers[index % 2 * 3].connection, now: now)
+            forecast.sent(hash, to: peers[1...2].map(\.connection))
+            forecast.offered(hash, by: peers[1 + index % 2].connection)
+        }
+        func chances(_ hash: Hash32) -> [Double] {
+            peers[1...2].map { (forecast.chance(that: $0.connection, lacks: hash, guess: 0.5) * 10).rounded() / 10 }
+        }
+        #expect(chances(hashes[20]) == [0.1, 0.9] && chances(hashes[21]) == [0.9, 0.1])
+        forecast.peerLeft(peers[1].connection)
+        #expect(chances(hashes[20]) == [0.5, 0.9])
+    }
+
+    @Test(arguments: [2, 4, 6]) func learningSavesTime(dials: Int) throws {
+        let network = GossipNetwork(
+            dials: Array(repeating: dials, count: 24), listeners: 24, limits: TransactionGossipLimits(),
+            hasShortIDs: true, seed: 2, maxLatency: .milliseconds(60), knowsDistances: true)
+        var shortest: [Hash32: Duration] = [:]
+        for sender in 0..<72 {
+            let wallet = Wallet(UInt64(sender))
+            let transaction = wallet.transfer(0, gas: 1_000_000, data: [UInt8](repeating: 1, count: 3_400))
+            network.submit(transaction, by: wallet, at: sender % 24, after: .milliseconds(300 * sender))
+            if sender >= 48 { shortest[transaction.hash] = network.shortestTime(from: sender % 24) }
+        }
+        network.run()
+        let times = try shortest.map { try #require(network.delays[$0.key]?.last) / $0.value }.sorted()
+        #expect(times.count == 24 && times[12] < 1.3, "\(times)")
     }
 
     @Test func pushesCoverTheNetwork() {

@@ -155,9 +155,9 @@ struct ChainContext: Sendable {
     }
 
     /// Sends an `eth` message to peers of any version. It is encoded once for each version.
-    mutating func send(_ message: EthMessage, to receivers: [Peer]) {
+    mutating func send(_ message: EthMessage, to receivers: [Peer], keepsDuplicates: Bool = false) {
         guard !receivers.isEmpty else { return }
-        withEth { $0.send(message, to: receivers, &$1) }
+        withEth { $0.send(message, to: receivers, keepsDuplicates: keepsDuplicates, &$1) }
     }
 
     /// Sends `st.txids/1` messages.

@@ -255,7 +255,10 @@ struct EthSessions: Capability {
     }
 
     /// Sends a message to those of `peers` whose Status is compatible. It is encoded once for each version.
-    func send(_ message: EthMessage, to peers: [Peer], _ node: inout CapabilityContext<Self>) {
-        node.broadcast(message, to: peers.filter(isOpen), gossipKeys: message.gossipKeys)
+    func send(
+        _ message: EthMessage, to peers: [Peer], keepsDuplicates: Bool = false, _ node: inout CapabilityContext<Self>
+    ) {
+        node.broadcast(
+            message, to: peers.filter(isOpen), gossipKeys: message.gossipKeys, keepsDuplicates: keepsDuplicates)
     }
 }

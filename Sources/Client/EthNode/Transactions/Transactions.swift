@@ -132,7 +132,7 @@ struct Transactions: Sendable {
                 validate(fresh, from: peer, &node)
                 hasNewTransactions = true
             } else {
-                node.perform(action)
+                node.perform(action, keepsDuplicates: gossip.isHurrying)
             }
         }
         if hasNewTransactions { beginAdmission(&node) }
@@ -155,9 +155,9 @@ struct Transactions: Sendable {
 
 extension ChainContext {
     /// Performs an action of transaction gossip, other than a validation.
-    fileprivate mutating func perform(_ action: TransactionGossipAction) {
+    fileprivate mutating func perform(_ action: TransactionGossipAction, keepsDuplicates: Bool) {
         switch action {
-        case .send(let message, let receivers): send(message, to: receivers)
+        case .send(let message, let receivers): send(message, to: receivers, keepsDuplicates: keepsDuplicates)
         case .offence(let offence, let peer): report(offence, by: peer)
         case .credit(let merit, let peer, let bytes, let latency):
             credit(merit, to: peer, bytes: bytes, latency: latency)

@@ -32,31 +32,37 @@ struct PushChoice: Sendable {
         return ranked.prefix(count).map(\.index)
     }
 
-    /// The indices of the chosen peers among those that lack a transaction: mostly the nearest, because the shortest paths consist
-    /// of short links. For a third of the topics one is random, so that near peers can't keep transactions from the others.
+    /// The indices of the chosen peers among those that haven't offered a transaction: the ones that probably still lack it when a
+    /// push arrives. For a sixth of the topics one is random, so that some peers can't keep the pushes from the others.
     ///
-    /// The pushes are a tenth fewer than those of `indices`, which pays for the early requests of a hurrying node. A small
-    /// transaction costs little more than its announcement, so it gets more. One that no peer has yet goes to all.
+    /// With more peers, a lower chance suffices, because the square root allows more pushes. So it does for a small
+    /// transaction, which costs little more than its announcement. One that no peer has yet goes to all.
     ///
+    /// - Parameter roundTrips: those of the candidates. Without evidence, the nearest ones are chosen.
     /// - Parameter count: the number of all peers.
-    func nearest(
-        _ lacking: [(id: NodeID, roundTrip: Duration)], of count: Int, topic: [UInt8], bytes: Int
+    /// - Parameter chance: returns the probability that a candidate lacks the transaction, given a guess.
+    func likeliest(
+        _ roundTrips: [Duration], of count: Int, topic: [UInt8], bytes: Int,
+        chance: (_ index: Int, _ guess: Double) -> Double
     ) -> [Int] {
-        guard lacking.count < count else { return Array(lacking.indices) }
+        guard roundTrips.count < count else { return Array(roundTrips.indices) }
         var random = NodeRandom(seed: hash.hash([3], localID, topic))
-        let extraShare = Self.cheapBytes / Double(count * count * max(1, bytes))
-        let share = 0.9 * Double(Self.count(of: count)) / Double(count) + extraShare
-        let pushes = min(lacking.count, Int(share * Double(lacking.count) + .random(in: 0..<1, using: &random)))
-        var order = lacking.indices.shuffled(using: &random).sorted { lacking[$0].roundTrip < lacking[$1].roundTrip }
-        if pushes > 0, pushes < order.count, Int.random(in: 0..<3, using: &random) == 0 {
+        let root = Self.count(of: count)
+        let near = Int(Double(root * roundTrips.count) / Double(count) + .random(in: 0..<1, using: &random))
+        let bar = 1.05 / Double(count).squareRoot()
+        var order = roundTrips.indices.shuffled(using: &random).sorted { roundTrips[$0] < roundTrips[$1] }
+            .enumerated().map { (index: $1, chance: chance($1, $0 < near ? 2 * bar : bar / 2)) }
+        order.sort { $0.chance > $1.chance }
+        let least = bar * Double(bytes) / Double(bytes + Self.requestBytes)
+        let pushes = min(order.count { $0.chance > least }, root * 3 / 2)
+        if pushes > 0, pushes < order.count, Int.random(in: 0..<6, using: &random) == 0 {
             order.swapAt(pushes - 1, Int.random(in: pushes..<order.count, using: &random))
         }
-        return Array(order.prefix(pushes))
+        return order.prefix(pushes).map(\.index)
     }
 
-    /// Divided by the square of the number of peers, the bytes that `nearest` spends on further pushes for each peer that lacks a
-    /// transaction. With few peers, an announcement more often leads to a request, which costs more than the push would have.
-    private static let cheapBytes: Double = 450
+    /// About the size of a request on the wire, which a push saves.
+    private static let requestBytes: Int = 150
 
     /// Returns a keyed hash of a peer's ID, independent of any topic.
     func rank(of id: NodeID) -> UInt64 { hash.hash([2], localID, id.bytes) }

@@ -14,6 +14,7 @@ struct GossipPeers: Sendable {
     private(set) var ids: [NodeID] = []
     var states: [GossipPeer] = []
     var knowledge: PeerKnowledge = PeerKnowledge()
+    var forecast: LackForecast = .init()
     var shortIDs: ShortIDExchange
     /// When to look at the backlogs and the deferred transactions again.
     var retryDue: Instant?
@@ -51,6 +52,7 @@ struct GossipPeers: Sendable {
         connections.remove(at: index)
         ids.remove(at: index)
         shortIDs.peerLeft(peer)
+        forecast.peerLeft(peer.connection)
         knowledge.removeColumn(states.remove(at: index).column)
     }
 
@@ -61,6 +63,12 @@ struct GossipPeers: Sendable {
     @discardableResult
     mutating func record(_ hash: Hash32, as state: PeerKnowledge.State = .held, at index: Int) -> Bool {
         knowledge.insert(hash, states[index].column, as: state)
+    }
+
+    /// Records that the peer at an index has pushed or announced a transaction.
+    mutating func offered(_ hash: Hash32, by index: Int) {
+        record(hash, at: index)
+        forecast.offered(hash, by: connections[index])
     }
 
     /// Records the peers that announced a transaction before it arrived: `announcers` by its hash, and others by its short ID.
@@ -104,15 +112,18 @@ struct GossipPeers: Sendable {
 }
 
 extension GossipPeers {
-    /// Returns, for each peer, whether a node that hurries pushes a transaction to it (`PushChoice.nearest`).
-    func nearest(lacking entry: PoolEntry, _ choice: PushChoice, _ link: Downlink) -> [Bool] {
+    /// Returns, for each peer, whether a node that hurries pushes a transaction to it (`PushChoice.likeliest`).
+    mutating func choosePushes(of entry: PoolEntry, _ choice: PushChoice, _ link: Downlink) -> [Bool] {
         var isDirect: [Bool] = Array(repeating: false, count: states.count)
         let lacking = states.indices.filter { knowledge(of: entry.hash, at: $0) == .unknown }
         let candidates = lacking.filter { !connections[$0].isBrowser }
-        let chosen = choice.nearest(
-            candidates.map { (ids[$0], link.roundTrips[connections[$0]] ?? .seconds(60)) },
+        let receivers = candidates.map { connections[$0] }
+        let chosen = choice.likeliest(
+            receivers.map { link.roundTrips[$0] ?? .seconds(60) },
             of: candidates.count + states.count - lacking.count, topic: entry.sender.bytes,
-            bytes: entry.transaction.size)
+            bytes: entry.transaction.size
+        ) { forecast.chance(that: receivers[$0], lacks: entry.hash, guess: $1) }
+        forecast.sent(entry.hash, to: receivers)
         for index in chosen { isDirect[candidates[index]] = true }
         return isDirect
     }

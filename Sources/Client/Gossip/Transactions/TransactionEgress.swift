@@ -10,7 +10,7 @@ import StarlingSansIO
 ///
 /// - A sender's transactions go in full to the square root of the peers, and as announcements to the others.
 ///   `AnnouncementSchedule` staggers most of these, unless the transaction spreads only by announcements.
-/// - An idle node (`GossipLoad`) doesn't batch. With few peers it *hurries*: it pushes to the nearest ones that lack the
+/// - An idle node (`GossipLoad`) doesn't batch. With few peers it *hurries*: it pushes to the ones that probably lack the
 ///   transaction. With many, random pushes reach nearly all nodes as fast, and it adds a few for small transactions.
 /// - A transaction is never pushed ahead of an earlier nonce that was only announced: the peer would have to queue it
 ///   behind a nonce gap, and pools keep few of those.
@@ -104,7 +104,7 @@ struct TransactionEgress: Sendable {
             let extra = extraPushes(of: entry)
             let known = direct[entry.sender].flatMap { $0.extra == extra ? $0.isDirect : nil }
             let isDirect =
-                isHurrying ? peers.nearest(lacking: entry, choice, link) : known ?? choose(among: peers, for: entry)
+                isHurrying ? peers.choosePushes(of: entry, choice, link) : known ?? choose(among: peers, for: entry)
             direct[entry.sender] = (extra, isDirect)
             let mayWait = isBusy && entry.isPushed && availableUploadBytes > 0
             let item = GossipPeer.Outgoing(hash: hash, isNew: true)

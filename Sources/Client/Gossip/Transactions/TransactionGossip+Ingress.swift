@@ -26,12 +26,12 @@ extension TransactionGossip {
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
         var isQueued: Bool = false
-        let roundTrip = egress.hurries(peers) ? egress.link.roundTrips[peer.connection] ?? .zero : nil
+        let roundTrip = isHurrying ? egress.link.roundTrips[peer.connection] ?? .zero : nil
         let usable = cells.usable(announcements.cells, of: peer)
         for entry in announcements.entries {
             let offer = GossipPeer.Offer(entry: entry, isStated: true, cells: usable)
             let isNew: Bool = isUnknown(entry.hash, pool: pool, now: now)
-            if !isNew { peers.record(entry.hash, at: index) }
+            if !isNew { peers.offered(entry.hash, by: index) }
             guard isNew || offer.isBlob && isBeingChecked(entry.hash), entry.isSupported(withBlobs: !usable.isEmpty),
                 !deferred.absorbs(entry.hash, announcedBy: peer.connection, now: now)
             else { continue }
@@ -105,9 +105,9 @@ extension TransactionGossip {
             takesOffers(of: index, now: now) ? limits.validatingPerPeer - peers.states[index].validating.count : 0
         let head: Hash32? = isPushed && peers.states[index].head?.hash == egress.head?.hash ? egress.head?.hash : nil
         var fresh: [PooledTransaction] = []
-        if !egress.hurries(peers) { fetcher.adjustDelay(to: transactions, isPushed: isPushed, peers.shortIDs) }
+        if !isHurrying { fetcher.adjustDelay(to: transactions, isPushed: isPushed, peers.shortIDs) }
         for transaction in transactions {
-            peers.record(transaction.hash, at: index)
+            peers.offered(transaction.hash, by: index)
             recordArrival(of: transaction.hash)
             if transaction.transaction.type != .blob {
                 for (peer, isHonest) in fetcher.arrived(transaction) where !isHonest {
@@ -121,6 +121,7 @@ extension TransactionGossip {
             if fresh.count < room {
                 validating[transaction.hash] = (transaction.size, head)
                 fresh.append(transaction)
+                if isHurrying { peers.forecast.arrived(transaction.hash, from: peer.connection, now: now) }
             } else if transaction.transaction.type == .blob {
                 peers.postpone(fetcher.withdraw(transaction.hash), now: now)
             } else {

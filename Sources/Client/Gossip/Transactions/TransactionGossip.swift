@@ -41,6 +41,9 @@ package struct TransactionGossip: Sendable {
         egress.link = node.downlink
     }
 
+    /// Whether the node spends bytes to save time. It then learns from peers' copies and announcements of what it has just sent.
+    package var isHurrying: Bool { egress.hurries(peers) }
+
     /// The part of `Downlink.budget` that pending requests take.
     package internal(set) var linkLoad: Int = 0
 
@@ -186,6 +189,7 @@ package struct TransactionGossip: Sendable {
     ) -> Bool {
         guard let index = peers.index(of: peer) else { return message.isTransactionGossip }
         sweepKnowledge(pool: pool)
+        peers.forecast.settle(now: now)
         switch message {
         case .transactions(let list): receivedTransactions(list, from: peer, pool: pool, now: now)
         case .newPooledTransactionHashes(let announcements):

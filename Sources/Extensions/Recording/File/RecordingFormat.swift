@@ -6,7 +6,7 @@
 enum RecordingFormat {
     static let magic = Array("starling record\n".utf8)
     /// Increment it whenever an encoding or digest in this module changes.
-    static let version: UInt8 = 11
+    static let version: UInt8 = 12
     /// The offset of the flag that is set to 1 after the last entry is written.
     static let closedOffset = magic.count + 1
     static let prefixBytes = 8

@@ -113,10 +113,11 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         broadcast(message, to: receivers, gossipKeys: [], mustArrive: true)
     }
 
-    /// Sends a message, and records `gossipKeys` in the `DuplicateFilter` of each receiver's connection.
+    /// Sends a message, with these properties of an `OutboundMessage`.
     @inlinable
     package mutating func broadcast(
-        _ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64], mustArrive: Bool = false
+        _ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64], keepsDuplicates: Bool = false,
+        mustArrive: Bool = false
     ) {
         for (offset, version) in slots.versions.enumerated() {
             var encoded: OutboundMessage?
@@ -124,6 +125,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
                 var outbound: OutboundMessage =
                     encoded ?? OutboundMessage(message, version: version, capability: slots.first + offset)
                 outbound.gossipKeys = gossipKeys
+                outbound.keepsDuplicates = keepsDuplicates
                 if mustArrive || countedEffects != nil { outbound.mustArrive = true }
                 encoded = outbound
                 node.effects.append(.send(peer.connection, outbound))

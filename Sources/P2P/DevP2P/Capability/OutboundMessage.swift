@@ -19,8 +19,10 @@ public struct OutboundMessage: Sendable {
     public var stream: UInt64?
     /// The streams that end with this message.
     public var endedStreams: [UInt64] = []
-    /// The keys of the gossip items in the message, for the connection's `DuplicateFilter`.
+    /// The keys of the gossip items in the message, for a `DuplicateFilter`.
     @usableFromInline package var gossipKeys: [UInt64] = []
+    /// Whether the peer's messages with only these items reach the node, although without waking it. Otherwise they are dropped.
+    @usableFromInline package var keepsDuplicates: Bool = false
 
     /// Creates a message from a payload that is already snappy-compressed.
     public init(capability: Int, id: UInt8, payload: [UInt8], uploadClass: UploadClass = .relay) {

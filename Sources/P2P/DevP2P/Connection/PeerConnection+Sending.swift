@@ -14,7 +14,7 @@ extension PeerConnection {
             }
             // Disconnect, because the peer may be waiting for the message.
             guard payload.count <= SendQueue.maxPayloadBytes else { return disconnect(.subprotocolError, now: now) }
-            if !message.gossipKeys.isEmpty { duplicates.insert(message.gossipKeys, now: now) }
+            if !message.gossipKeys.isEmpty, !message.keepsDuplicates { duplicates.insert(message.gossipKeys, now: now) }
             output.append(message, code: code, payload: payload, &codec)
             outputGrew(now)
         }
