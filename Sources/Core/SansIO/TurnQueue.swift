@@ -78,6 +78,7 @@ public struct TurnQueue<Owner: Hashable & Sendable, Element: Sendable>: Sendable
     /// - Parameter isReady: an owner whose first element isn't ready is skipped, and keeps its position in the order.
     /// - Complexity: O(owners).
     public mutating func popFirst(where isReady: (Element) -> Bool = { _ in true }) -> Element? {
+        guard !isEmpty else { return nil }
         for (index, owner) in turns.enumerated() {
             guard let first = shares[owner]?.elements.first, isReady(first.element) else { continue }
             turns.remove(at: index)

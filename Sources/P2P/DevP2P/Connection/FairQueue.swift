@@ -20,7 +20,10 @@ package struct FairQueue<Lane: Equatable & Sendable, Element: Sendable>: Sendabl
     /// The element that `popFirst` would return.
     package var first: Element? { next.flatMap { lanes[$0].entries.first?.element } }
 
-    private var next: Int? { lanes.indices.min { lanes[$0].entries[0].turn < lanes[$1].entries[0].turn } }
+    /// The queue is usually empty, and generic code is slow to find that out.
+    private var next: Int? {
+        isEmpty ? nil : (0..<lanes.count).min { lanes[$0].entries[0].turn < lanes[$1].entries[0].turn }
+    }
 
     /// - Parameter isAhead: selects other lanes whose present elements this one must not overtake.
     package mutating func append(
