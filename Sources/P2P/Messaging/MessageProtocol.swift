@@ -39,6 +39,8 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
     var inbox: Inbox = Inbox()
     var unread: UnreadWatch?
     var topics = TypedTopics()
+    /// Set once the node has begun to stop.
+    var drain: Drain?
 
     /// - Parameter name: the capability's name. devp2p specifies at most eight ASCII characters.
     public init(_ name: String, version: UInt64 = 1) { capabilityName = CapabilityName(name, version: version) }
@@ -130,6 +132,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         inbox.peerLeft(peer, unreadBytes: session.unreadBytes)
         server.peerLeft(peer, &node)
         streams.peerLeft(peer, &pending, &node)
+        endDrain(of: peer, &node)
     }
 
     public mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {
@@ -146,6 +149,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
             return jobCompleted(JobResult(number: ticket, result: result), &node)
         }
         pending.add(command)
+        if drain != nil, command.operation.sendsMessage { return pending.fail(ticket, .stopped, &node) }
         switch command.operation {
         case .awaitPeer(let id, let timeout):
             if let peer = node.peers.first(where: { $0.id == id && isEstablished($0) }) {
@@ -173,6 +177,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
             if timeout == nil { streams.watch(ticket, on: handle, &pending, &node) }
         case .topic(let operation):
             topics.perform(operation, ticket: ticket, application: capabilityName, &pending, &node)
+        case .drain: beginDrain(ticket, &node)
         case .cancel, .handlerFinished: break
         }
     }

@@ -5,6 +5,9 @@ extension NodeCore {
     /// Upload statistics, including the traffic that the limits have delayed or dropped.
     package var uploadStatus: UploadStatus { upload.status }
 
+    /// How long after the last input the node's messages may still be on their way, if its links are very slow.
+    package var longestDelivery: Duration { max(.zero, upload.congestion.latestArrival - now) }
+
     /// Sends a message, or queues it until the upload limits allow it.
     mutating func send(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }
@@ -54,7 +57,7 @@ extension NodeCore {
     private mutating func transmit(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }
         hosts.recordSent(message, to: id)
-        upload.congestion.sent(message.frameBytes, to: id)
+        upload.congestion.sent(message.frameBytes, to: id, now: now)
         appendSend(message, to: id)
     }
 }

@@ -35,6 +35,16 @@ final class MessageLogger: Sendable {
         )
     }
 
+    func delivering(within time: Duration) {
+        logger.notice("waiting for slow peers to receive the last messages, for up to \(time.components.seconds) s")
+    }
+
+    func undelivered() {
+        logger.warning(
+            "a peer didn't confirm the last messages in time, and may lack them: it is unreachable, or drainTimeout is too short"
+        )
+    }
+
     func handled(_ name: MessageName, for peer: Peer, _ result: HandlerResult) {
         warn(of: result.mismatch, in: name.text)
         guard let failure = result.failure else { return }

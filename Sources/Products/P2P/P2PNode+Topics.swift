@@ -30,9 +30,4 @@ extension P2PNode {
         try await perform(.topic(.subscribe(options)))
         return P2PTopic(node: self, topic: options.topic)
     }
-
-    /// Gives the published messages of a topic, or of all topics, time to leave. Neighbours that still lack some then lag.
-    func flushBeforeLeaving(_ topic: Topic?) async {
-        _ = try? await perform(.topic(.flush(topic, timeout: .seconds(2))))
-    }
 }

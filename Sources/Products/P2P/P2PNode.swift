@@ -23,15 +23,18 @@ public final class P2PNode: Sendable {
     let attempts: Mutex<[NodeID: (count: Int, staysStatic: Bool)]> = Mutex([:])
     /// The nodes that `connect` has reached.
     let formerPeers: Mutex<RecentSet<NodeID>> = Mutex(RecentSet(capacity: 4_096))
+    let drainTimeout: Duration
+    private let stopping: Mutex<Task<Void, Never>?> = Mutex(nil)
     private let lastTicket: Atomic<UInt64> = Atomic(0)
     private let handlers: HandlerTasks
 
     var log: MessageLogger { handlers.log }
 
-    private init(_ service: NodeService, name: CapabilityName, handlers: HandlerTasks) {
+    private init(_ service: NodeService, name: CapabilityName, handlers: HandlerTasks, drainTimeout: Duration) {
         self.service = service
         self.name = name
         self.handlers = handlers
+        self.drainTimeout = drainTimeout
     }
 
     // MARK: Lifetime
@@ -95,15 +98,28 @@ public final class P2PNode: Sendable {
             await handlers.drain(until: .now)
             throw .service(error)
         }
-        return P2PNode(service, name: name, handlers: handlers)
+        return P2PNode(service, name: name, handlers: handlers, drainTimeout: settings.drainTimeout.clampedTimeout)
     }
 
-    /// Disconnects from all peers and closes the ports. Messages that `send` has accepted leave first, if their peer isn't relayed
-    /// and reads at least 0.3 Mbit/s. Published messages get two seconds, after which the subscribers that lack some lag.
+    /// Waits until the peers have received the messages that `send` and `publish` have accepted. Then disconnects from all peers, and
+    /// closes the ports. Further messages are refused from the start, and further calls wait for the same stop.
     ///
-    /// Running request handlers are cancelled. They and the peers get `NodeServiceConfiguration.stopTimeout`, by default 30 seconds here.
+    /// The wait ends early, with a warning in the log, after `P2PSettings.drainTimeout`, or when even the slowest link that keeps a
+    /// connection open would have carried everything.
+    ///
+    /// Running request handlers are then cancelled, and get `NodeServiceConfiguration.stopTimeout` to return.
     public func stop() async {
-        await flushBeforeLeaving(nil)
+        // In its own task, so that a cancelled caller doesn't cut it short.
+        let task = stopping.withLock { task in
+            let started = task ?? Task { await self.shutDown() }
+            task = started
+            return started
+        }
+        await task.value
+    }
+
+    private func shutDown() async {
+        await awaitDelivery(on: nil)
         let deadline = ContinuousClock.now + service.configuration.stopTimeout
         await service.stop()
         await handlers.drain(until: deadline)

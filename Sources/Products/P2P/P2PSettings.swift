@@ -37,6 +37,8 @@ public struct P2PSettings: Sendable {
     /// A proxy for all outbound connections. It disables discovery and NAT traversal, which would reveal this machine's
     /// address.
     public var proxy: SOCKSProxy?
+    /// The longest time that stopping the node, or leaving a topic, waits for peers to receive the accepted messages.
+    public var drainTimeout: Duration = .seconds(600)
     /// Receives the node's events in order, including those of its startup. Up to 4,096 wait for it.
     public var onEvent: (@Sendable (NodeEvent) -> Void)?
     /// Changes any other setting. It runs last, and its changes aren't checked against the settings above.
@@ -75,8 +77,6 @@ public struct P2PSettings: Sendable {
         var configuration: NodeServiceConfiguration = NodeServiceConfiguration(node: node)
         (configuration.bindHost, configuration.portMapping, configuration.proxy) = (bindHost, portMapping, proxy)
         if proxy != nil { configuration.connectionLimits.allowForProxy() }
-        // A full window of one-way messages takes this long on a link of 0.3 Mbit/s.
-        configuration.stopTimeout = .seconds(30)
         customize(&configuration)
         let hasSources = !configuration.node.bootnodes.isEmpty || configuration.node.peerSources != PeerSourceOptions()
         configuration.node.dialing = ApplicationDialing(

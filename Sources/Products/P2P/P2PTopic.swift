@@ -44,12 +44,15 @@ public struct P2PTopic<Value: P2PMessage>: AsyncSequence, Sendable {
         try await node.perform(.topic(.flush(topic, timeout: timeout.clampedTimeout)))
     }
 
-    /// Ends the subscription and its sequences, and discards unread messages. Published messages get two seconds to leave.
+    /// Ends the subscription and its sequences, and discards unread messages. It first waits for the neighbours to receive the
+    /// published messages, as `P2PNode.stop` does.
     public func unsubscribe() async {
-        await node.flushBeforeLeaving(topic)
-        reader.close()
         // In its own task, so that a cancelled task can unsubscribe too.
-        await Task { _ = try? await node.perform(.topic(.unsubscribe(topic))) }.value
+        await Task {
+            await node.awaitDelivery(on: topic)
+            reader.close()
+            _ = try? await node.perform(.topic(.unsubscribe(topic)))
+        }.value
     }
 
     func nextMessage() async -> ReceivedMessage<Value>? {

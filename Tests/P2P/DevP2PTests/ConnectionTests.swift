@@ -162,15 +162,6 @@ struct ConnectionTests {
         #expect(pair.initiator.deadline == nil)
     }
 
-    @Test(arguments: [DisconnectReason.quitting, .uselessPeer])
-    func onlyAStoppingNodeWaitsForAPeerThatKeepsReading(_ reason: DisconnectReason) {
-        var pair = ConnectionPair()
-        pair.settle()
-        pair.initiator.disconnect(reason, now: pair.now)
-        pair.initiator.outputProgressed(now: pair.now + .seconds(1))
-        #expect(pair.initiator.deadline == pair.now + .seconds(reason == .quitting ? 3 : 2))
-    }
-
     @Test("a Disconnect may follow Hello before the peer's Hello has come")
     func earlyDisconnect() {
         var pair = ConnectionPair()

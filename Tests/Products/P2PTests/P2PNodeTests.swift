@@ -1,4 +1,5 @@
 import Foundation
+import StarlingFaults
 import StarlingP2P
 import StarlingTestIO
 import Testing
@@ -139,6 +140,62 @@ struct P2PNodeTests {
             await client.stop()
             #expect(await server.messages(of: Line.self).next()?.value.text == "bye")
             await #expect(throws: MessageError.stopped) { try await peer.send(Line(text: "late")) }
+        }
+    }
+
+    /// Runs two nodes with a link on which the client's bytes have this fault from the call of `impair` on.
+    private func withFaultyPair(
+        _ fault: LinkFault, drainTimeout: Duration = .seconds(600),
+        _ body: (_ client: P2PNode, _ server: P2PNode, RemotePeer, _ impair: () -> Void) async throws -> Void
+    ) async throws {
+        let board = FaultBoard()
+        var settings = P2PSettings(host: "127.0.0.1") { $0.faults = board }
+        settings.drainTimeout = drainTimeout
+        try await withPair(settings: settings) { client, server, peer in
+            var faults = ProcessFaults()
+            let port = try await server.service.snapshot.sockets.listening?.port
+            faults.links[Int(try #require(port))] = .init(outbound: fault, inbound: .sound)
+            try await body(client, server, peer) { board.set(faults) }
+        }
+    }
+
+    /// The message needs four seconds at 0.1 Mbit/s, which is twice as long as a closing connection gets.
+    @Test(arguments: [false, true]) func aCancelledStopStillDeliversOverASlowLink(isPublished: Bool) async throws {
+        var slow = LinkFault.sound
+        slow.bandwidth = 12_500
+        let text = Data((0..<37_500).map { _ in UInt8.random(in: 0...255) }).base64EncodedString()
+        try await withFaultyPair(slow) { client, server, peer, impair in
+            let heard = try await server.subscribe(to: "room", of: Line.self)
+            let room = try await client.subscribe(to: "room", of: Line.self)
+            // The response follows the server's subscription on the same connection.
+            _ = try await peer.request(Add(left: 0, right: 0))
+            impair()
+            if isPublished { try await room.publish(Line(text: text)) } else { try await peer.send(Line(text: text)) }
+            let stop = Task { await client.stop() }
+            stop.cancel()
+            await stop.value
+            let received = Task {
+                await (isPublished ? heard.makeAsyncIterator().next() : server.messages(of: Line.self).next())?.value
+            }
+            try await Task.sleep(for: .milliseconds(500))
+            await server.stop()
+            #expect(await received.value?.text == text)
+        }
+    }
+
+    @Test func aSilentPeerDelaysAStopOnlyUntilTheTimeout() async throws {
+        var late = LinkFault.sound
+        late.delay = 600
+        try await withFaultyPair(late, drainTimeout: .seconds(1)) { client, server, peer, impair in
+            impair()
+            let stop = Task {
+                try await peer.send(Line(text: "lost"))
+                await client.stop()
+            }
+            await #expect(throws: MessageError.stopped) {
+                while true { try await peer.send(Line(text: "late")) }
+            }
+            try await stop.value
         }
     }
 

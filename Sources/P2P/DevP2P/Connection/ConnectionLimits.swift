@@ -16,7 +16,6 @@ package struct ConnectionLimits: Sendable {
     /// The time in which the peer must read some of the waiting output.
     package var write = Duration.seconds(20)
     /// The timeout for flushing output when the connection closes. go-ethereum uses 1 s, the specification 2 s.
-    /// While the node stops, progress restarts it.
     package var flush = Duration.seconds(2)
     /// The number of pings that may arrive at once. go-ethereum's conformance suite sends ten within a second.
     package var pingBurst = 16.0

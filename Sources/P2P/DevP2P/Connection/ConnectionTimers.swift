@@ -10,8 +10,6 @@ struct ConnectionTimers: Sendable {
     private var write: Instant?
     /// When the socket is closed after the end of the connection, even if output remains.
     private(set) var flush = Instant.distantFuture
-    /// Whether the node is stopping. The remaining output then has time for as long as the peer keeps reading it.
-    private var isQuitting: Bool = false
 
     /// Whether the peer is reading, but so slowly that further output is queued.
     private var isOutputSlow: Bool = false
@@ -38,10 +36,7 @@ struct ConnectionTimers: Sendable {
         read = min(read, now + limits.answer)
     }
 
-    mutating func flushBegan(_ now: Instant, isQuitting: Bool) {
-        flush = now + limits.flush
-        self.isQuitting = isQuitting
-    }
+    mutating func flushBegan(_ now: Instant) { flush = now + limits.flush }
 
     mutating func outputBegan(_ now: Instant) { if write == nil { write = now + limits.write } }
 
@@ -53,7 +48,6 @@ struct ConnectionTimers: Sendable {
     /// Restarts the read and write timeouts while output is queued. The read timeout restarts too, because the peer
     /// can't answer a ping that is still queued, and this node may have stopped reading from it.
     mutating func outputProgressed(_ now: Instant) {
-        if isQuitting { flush = now + limits.flush }
         guard write != nil, ping != nil else { return }
         write = now + limits.write
         read = now + limits.idle

@@ -274,7 +274,7 @@ package struct PeerConnection: ~Copyable, Sendable {
         events.append(.closed(cause))
         if tells {
             ending = .flushing
-            timers.flushBegan(now, isQuitting: reason == .quitting)
+            timers.flushBegan(now)
         } else {
             finish()
         }

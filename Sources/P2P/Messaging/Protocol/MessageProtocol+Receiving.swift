@@ -13,6 +13,7 @@ extension MessageProtocol {
                 receiveCredit(bytes, version: version, from: peer, &node)
             case .message(let envelope): try receiveMessage(envelope, from: peer, &node)
             case .request(let id, let envelope): server.receiveRequest(id, envelope, from: peer, &node)
+            case .response(let id, _) where id == drain?.ticket: endDrain(of: peer, &node)
             case .response(let id, let result): receiveResponse(id, result, from: peer, &node)
             case .cancel where !hasPeerOpened, .stream where !hasPeerOpened: throw .ruleBroken
             case .cancel(let id): server.cancel(id, of: peer, &node)

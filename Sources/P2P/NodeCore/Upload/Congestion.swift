@@ -1,4 +1,5 @@
 import StarlingDevP2P
+import StarlingSansIO
 
 /// Counts the bytes that each connection has yet to write. The node counts them itself, so it knows of congestion as soon as it
 /// causes it.
@@ -7,6 +8,11 @@ struct Congestion: Sendable {
     /// few. Further ones run at once, and the limit of the connection's output applies.
     private static let maxDeferredJobs: Int = 64
 
+    /// The time of a byte at the lowest rate at which a connection stays open: 64 KiB in 20 s.
+    private static let slowestByteNanoseconds: Int = 305_176
+
+    /// When all that was sent has arrived at the latest, on links of that rate. It is at most a day away.
+    private(set) var latestArrival: Instant = .init(nanoseconds: 0)
     private var deferredJobs: [ConnectionID: [(host: HostID, job: ServingJob)]] = [:]
     private var unsent: [ConnectionID: Int] = [:]
     /// The connections whose peers read more slowly than this node sends.
@@ -15,7 +21,9 @@ struct Congestion: Sendable {
     private var waiting: [(connection: ConnectionID, index: Int)] = []
 
     /// Counts bytes that were passed to a connection.
-    mutating func sent(_ bytes: Int, to connection: ConnectionID) {
+    mutating func sent(_ bytes: Int, to connection: ConnectionID, now: Instant) {
+        let start = min(max(latestArrival, now), now + .seconds(86_400))
+        latestArrival = start + .nanoseconds(bytes * Self.slowestByteNanoseconds)
         unsent[connection, default: 0] += bytes
         if unsent[connection, default: 0] >= ConnectionLimits.congestedBytes { congested.insert(connection) }
     }

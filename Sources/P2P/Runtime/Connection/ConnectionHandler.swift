@@ -43,8 +43,6 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
 
     /// The peer must read this much of a large write within each `ConnectionLimits.write`.
     private static let progressBytes: Int = 64 << 10
-    /// The same for the last output, whose timeout is shorter.
-    private static let finalProgressBytes: Int = 4 << 10
 
     let id: ConnectionID
     let role: Role
@@ -316,8 +314,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         guard var buffer else { return }
         setup.bytes.addSent(buffer.readableBytes)
         let isOpen = connection?.status.ending ?? .open == .open
-        let step = isOpen ? Self.progressBytes : Self.finalProgressBytes
-        while buffer.readableBytes > step, let part = buffer.readSlice(length: step) {
+        while buffer.readableBytes > Self.progressBytes, let part = buffer.readSlice(length: Self.progressBytes) {
             context.write(wrapOutboundOut(part)).whenSuccess { self.outputProgressed() }
         }
         guard !isOpen else { return context.writeAndFlush(wrapOutboundOut(buffer), promise: nil) }

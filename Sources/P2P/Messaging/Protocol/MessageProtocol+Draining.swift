@@ -1,0 +1,40 @@
+import StarlingDevP2P
+import StarlingSansIO
+
+/// The wait of a stopping node until its peers have received its one-way messages.
+struct Drain: Sendable {
+    let ticket: UInt64
+    /// The peers that have neither responded nor left.
+    var awaited: Set<ConnectionID>
+}
+
+// A request follows the earlier messages on their connection, and one without a handler is refused at once. So its response
+// confirms that they have arrived, over any transport or relay.
+extension MessageProtocol {
+    /// Refuses further messages, and asks each peer that may lack some for a confirmation.
+    mutating func beginDrain(_ ticket: UInt64, _ node: inout Context) {
+        let waiting = pending.tickets { $0.sendsMessage }
+        for ticket in waiting { pending.fail(ticket, .stopped, &node) }
+        let peers = node.peers.filter { sessions[$0.connection]?.mayLackMessages ?? false }
+        let probe = Envelope(name: "", value: EncodedValue(values: [], shape: []))
+        node.broadcast(MessageFrame(.request(id: ticket, probe)), to: peers)
+        drain = Drain(ticket: ticket, awaited: Set(peers.map(\.connection)))
+        if peers.isEmpty { pending.succeed(ticket, .init(), &node) }
+    }
+
+    /// Stops waiting for a peer that has responded or left.
+    mutating func endDrain(of peer: Peer, _ node: inout Context) {
+        guard drain?.awaited.remove(peer.connection) != nil, let drain, drain.awaited.isEmpty else { return }
+        pending.succeed(drain.ticket, .init(), &node)
+    }
+}
+
+extension MessageCommand.Operation {
+    /// Whether the operation completes before its message has arrived.
+    var sendsMessage: Bool {
+        switch self {
+        case .send, .topic(.publish): true
+        default: false
+        }
+    }
+}
