@@ -4,10 +4,12 @@ import StarlingBlocks
 enum UnsupportedForks {
     /// Returns a warning for each one that is scheduled.
     static func notes(on config: ChainConfig) -> [String] {
-        [("bogotaTime", config.bogotaTime), ("ubtTime", config.ubtTime)].compactMap { key, time in
-            time.map {
-                "\(key) is \($0), but this version lacks that fork's rules, and only changes its fork ID then: upgrade "
-                    + "Starling before that time, or the node may reject the network's blocks"
+        ChainConfig.unsupportedForks.compactMap { key, path in
+            config[keyPath: path].map {
+                "\(key) is \($0), but this version lacks that fork's rules: "
+                    + ($0 == 0
+                        ? "the chain runs without them"
+                        : "upgrade Starling before that time, when the node stops building and importing blocks")
             }
         }
     }

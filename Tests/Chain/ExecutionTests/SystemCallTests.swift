@@ -76,6 +76,15 @@ struct SystemCallTests {
         #expect(throws: ExecutionError.unsupportedFork(.amsterdam)) { try Self.execute(&net, by: CallRecorder()) }
     }
 
+    @Test(arguments: ChainConfig.unsupportedForks.map(\.key), [0, 1, UInt64.max])
+    func aForkWithoutRulesHaltsTheChain(key: String, time: UInt64) throws {
+        var net = try Self.devnet(at: .osaka)
+        net.config[keyPath: try #require(ChainConfig.timeForks.first { $0.key == key }).path] = time
+        let result = Result { try Self.execute(&net, by: CallRecorder()) }
+        guard time == 1 else { return #expect(throws: Never.self) { try result.get() } }
+        #expect { try result.get() } throws: { "\($0)".contains("has reached \(key)") }
+    }
+
     /// Besu's `MainnetProtocolSpecs`. Such a chain stood still, because the contracts are rarely there.
     @Test(
         "chains whose signers or validators are known make no calls, unless the config names all contracts for requests",

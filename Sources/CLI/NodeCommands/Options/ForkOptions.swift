@@ -41,12 +41,12 @@ struct ForkOptions: ParsableArguments {
     @Option("override.amsterdam", value: "time", help: "Activate Amsterdam at this Unix timestamp.")
     var amsterdam: UInt64?
 
-    @Option("override.bogota", value: "time", help: "Schedule Bogota at this Unix timestamp. Only the fork id changes.")
+    @Option("override.bogota", value: "time", help: "Schedule Bogota at this Unix timestamp. The node halts there.")
     var bogota: UInt64?
 
     @Option(
         "override.ubt", value: "time",
-        help: "Schedule the unified binary trie fork at this Unix timestamp. Only the fork id changes.")
+        help: "Schedule the unified binary trie fork at this Unix timestamp. The node halts there.")
     var ubt: UInt64?
 
     func apply(to network: inout NetworkDefinition) throws {

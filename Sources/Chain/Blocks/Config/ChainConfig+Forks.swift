@@ -20,6 +20,19 @@ extension ChainConfig {
         ("bogotaTime", \.bogotaTime), ("ubtTime", \.ubtTime),
     ]
 
+    /// The forks that count for the fork ID, but whose rules Starling lacks.
+    package static let unsupportedForks: [ForkField] = [("bogotaTime", \.bogotaTime), ("ubtTime", \.ubtTime)]
+
+    /// Why no block with this timestamp can be executed; nil if it can. A fork at time 0 is ignored: it changes no fork ID, and
+    /// go-ethereum's development genesis has always listed its newest fork that way, even before that had any rules.
+    package func missingRules(at time: UInt64) -> String? {
+        guard bogotaTime != nil || ubtTime != nil else { return nil }
+        let fork = Self.unsupportedForks.first { self[keyPath: $0.path].map { $0 > 0 && $0 <= time } ?? false }
+        return fork.map {
+            "the chain has reached \($0.key), and this version lacks that fork's rules: upgrade Starling"
+        }
+    }
+
     /// The latest fork that is active at a block with this number and time.
     public func fork(number: UInt64, time: UInt64) -> Fork {
         Fork.allCases.last { isActive($0, number: number, time: time) } ?? .frontier

@@ -6,10 +6,11 @@ extension BlockExecutor {
     /// Applies the changes that precede a block's transactions: the DAO fork (EIP-779), and the system calls that store
     /// the parent beacon block root (EIP-4788) and the parent hash (EIP-2935).
     ///
-    /// - Throws: `unsupportedFork`; the errors of `callAsSystem`.
+    /// - Throws: `unsupportedFork`; `executorFailed` from a fork on whose rules Starling lacks; the errors of `callAsSystem`.
     public func begin(
         on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) {
+        if let reason = config.missingRules(at: context.timestamp) { throw .executorFailed(reason) }
         state.enter(context)
         try DAOFork.apply(to: &state, in: context, config: config)
         let fork = config.fork(number: context.number, time: context.timestamp)
