@@ -10,7 +10,8 @@ extension ClusterCommand {
     struct Target: ParsableArguments {
         @Option(
             help: ArgumentHelp(
-                "Data directory of the cluster. Needed only if several clusters are running.", valueName: "directory"),
+                "Data directory of the cluster. Needed if several are running, or by a script in an unrelated directory.",
+                valueName: "directory"),
             completion: .directory)
         var cluster: String?
 

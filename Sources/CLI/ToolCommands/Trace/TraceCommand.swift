@@ -27,7 +27,8 @@ package struct TraceCommand: AsyncParsableCommand {
     @OptionGroup var token: TokenOption
     @Option(
         help: ArgumentHelp(
-            "Data directory of the cluster. Needed only if several are running.", valueName: "directory"),
+            "Data directory of the cluster. Needed if several are running, or by a script in an unrelated directory.",
+            valueName: "directory"),
         completion: .directory)
     var cluster: String?
     @Option(help: ArgumentHelp("Trace only this node of the cluster, such as node2.", valueName: "name"))

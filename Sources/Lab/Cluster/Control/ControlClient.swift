@@ -5,9 +5,9 @@ import StarlingFiles
 package struct ControlClient: Sendable {
     private let path: String
 
-    package static var hasClusters: Bool { !running().isEmpty }
+    package static var hasClusters: Bool { running().contains { isImplied($0.path) } }
 
-    /// Finds the cluster in `folder`, or the only running cluster if `folder` is nil.
+    /// Finds the cluster in `folder`. If `folder` is nil, finds the only running cluster that the caller may mean (`isImplied`).
     package init(folder: String?) throws(ClusterError) {
         let running = Self.running()
         if let folder {
@@ -23,15 +23,28 @@ package struct ControlClient: Sendable {
             path = found.path
             return
         }
-        guard let first = running.first else {
+        guard !running.isEmpty else {
             throw .control("no cluster is running; start one with '\(ProgramName.invoked) cluster'")
         }
-        guard running.count == 1 else {
+        let implied = running.filter { Self.isImplied($0.path) }
+        guard let only = implied.first, implied.count == 1 else {
+            let problem =
+                implied.isEmpty ? "no cluster was started from this directory" : "\(running.count) clusters are running"
             throw .control(
-                "\(running.count) clusters are running; choose one with --cluster DIRECTORY: "
-                    + running.map(Self.label).joined(separator: ", "))
+                "\(problem); choose one with --cluster DIRECTORY: " + running.map(Self.label).joined(separator: ", "))
         }
-        path = first.path
+        path = only.path
+    }
+
+    /// Whether a command without `--cluster` may mean the cluster at a socket. A person at a terminal may mean any. A script may be
+    /// one of several jobs of a user, so its working directory must contain that of the cluster, or be within it.
+    private static func isImplied(_ path: String) -> Bool {
+        guard isatty(STDIN_FILENO) == 0 else { return true }
+        let theirs = process(at: path).flatMap {
+            try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\($0)/cwd")
+        }
+        let ours = FileManager.default.currentDirectoryPath.split(separator: "/")
+        return theirs.map { zip($0.split(separator: "/"), ours).allSatisfy(==) } ?? false
     }
 
     /// Sends a request and waits for the reply, for at most 10 s.
@@ -42,7 +55,9 @@ package struct ControlClient: Sendable {
     }
 
     /// The cluster's process ID; nil if it has exited, or is in another PID namespace.
-    var process: pid_t? {
+    var process: pid_t? { Self.process(at: path) }
+
+    private static func process(at path: String) -> pid_t? {
         guard let socket = UnixSocket.connect(to: path) else { return nil }
         defer { socket.end() }
         // unix(7): `struct ucred` consists of the process, user and group IDs.
