@@ -63,10 +63,9 @@ import Testing
         let hashes = (1...22).map { Wallet($0).transfer(0).hash }
         for (index, hash) in hashes.enumerated() {
             now = now + .seconds(1)
-            forecast.settle(now: now)
             forecast.arrived(hash, from: peers[index % 2 * 3].connection, now: now)
             forecast.sent(hash, to: peers[1...2].map(\.connection))
-            forecast.offered(hash, by: peers[1 + index % 2].connection)
+            forecast.offered(hash, by: peers[1 + index % 2].connection, now: now)
         }
         func chances(_ hash: Hash32) -> [Double] {
             peers[1...2].map { (forecast.chance(that: $0.connection, lacks: hash, guess: 0.5) * 10).rounded() / 10 }

@@ -66,14 +66,14 @@ struct GossipPeers: Sendable {
     }
 
     /// Records that the peer at an index has pushed or announced a transaction.
-    mutating func offered(_ hash: Hash32, by index: Int) {
+    mutating func offered(_ hash: Hash32, by index: Int, now: Instant) {
         record(hash, at: index)
-        forecast.offered(hash, by: connections[index])
+        forecast.offered(hash, by: connections[index], now: now)
     }
 
-    /// Records the peers that announced a transaction before it arrived: `announcers` by its hash, and others by its short ID.
-    mutating func recordArrival(of hash: Hash32, announcedBy announcers: [ConnectionID]) {
-        for connection in announcers + shortIDs.arrived(hash) {
+    /// Records the peers that announced a transaction before it arrived: by its hash, or by its short ID.
+    mutating func recordArrival(of hash: Hash32, _ fetcher: borrowing TransactionFetcher) {
+        for connection in fetcher.announcers(of: hash) + shortIDs.arrived(hash) {
             if let index = index(of: connection) { record(hash, at: index) }
         }
     }

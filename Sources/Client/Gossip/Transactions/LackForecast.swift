@@ -51,7 +51,8 @@ struct LackForecast: Sendable {
     }
 
     /// Records that a peer has pushed or announced a transaction.
-    mutating func offered(_ hash: Hash32, by connection: ConnectionID) {
+    mutating func offered(_ hash: Hash32, by connection: ConnectionID, now: Instant) {
+        settle(now: now)
         guard !observations.isEmpty,
             let index = observations[hash]?.receivers.firstIndex(where: { $0.connection == connection })
         else { return }
@@ -59,7 +60,7 @@ struct LackForecast: Sendable {
     }
 
     /// Counts the observations whose window has ended.
-    mutating func settle(now: Instant) {
+    private mutating func settle(now: Instant) {
         while let (hash, end) = ends.first, end <= now {
             ends.removeFirst()
             guard let observation = observations.removeValue(forKey: hash) else { continue }

@@ -20,7 +20,7 @@ extension TransactionGossip {
         of transactions: [PooledTransaction], from peer: Peer, pool: TransactionPool, now: Instant
     ) {
         for transaction in transactions {
-            recordArrival(of: transaction.hash)
+            peers.recordArrival(of: transaction.hash, fetcher)
             if !fetcher.checking(transaction, from: peer) { actions.append(.fault(.misannounced, by: peer)) }
             guard isUnknown(transaction.hash, pool: pool, now: now) else { continue }
             peers.postpone(cells.add(transaction, from: peer, pool: pool, &fetcher), now: now)

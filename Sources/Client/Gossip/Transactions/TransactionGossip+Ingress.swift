@@ -31,7 +31,7 @@ extension TransactionGossip {
         for entry in announcements.entries {
             let offer = GossipPeer.Offer(entry: entry, isStated: true, cells: usable)
             let isNew: Bool = isUnknown(entry.hash, pool: pool, now: now)
-            if !isNew { peers.offered(entry.hash, by: index) }
+            if !isNew { peers.offered(entry.hash, by: index, now: now) }
             guard isNew || offer.isBlob && isBeingChecked(entry.hash), entry.isSupported(withBlobs: !usable.isEmpty),
                 !deferred.absorbs(entry.hash, announcedBy: peer.connection, now: now)
             else { continue }
@@ -107,8 +107,8 @@ extension TransactionGossip {
         var fresh: [PooledTransaction] = []
         if !isHurrying { fetcher.adjustDelay(to: transactions, isPushed: isPushed, peers.shortIDs) }
         for transaction in transactions {
-            peers.offered(transaction.hash, by: index)
-            recordArrival(of: transaction.hash)
+            peers.offered(transaction.hash, by: index, now: now)
+            peers.recordArrival(of: transaction.hash, fetcher)
             if transaction.transaction.type != .blob {
                 for (peer, isHonest) in fetcher.arrived(transaction) where !isHonest {
                     actions.append(.fault(.misannounced, by: peer))
@@ -137,10 +137,6 @@ extension TransactionGossip {
     mutating func countValidating(_ count: Int, bytes: Int, of index: Int) {
         guard let isPaused = peers.states[index].countValidating(count, bytes: bytes, limits: limits) else { return }
         flowChanges.append((peers.states[index].peer, isPaused))
-    }
-
-    mutating func recordArrival(of hash: Hash32) {
-        peers.recordArrival(of: hash, announcedBy: fetcher.announcers(of: hash))
     }
 
     mutating func sweepKnowledge(pool: TransactionPool) {

@@ -17,7 +17,7 @@ extension TransactionGossip {
             pool.contains($0) || validating[$0] != nil || included.contains($0)
         }
         switch outcome {
-        case .held(let hashes): for hash in hashes { peers.offered(hash, by: index) }
+        case .held(let hashes): for hash in hashes { peers.offered(hash, by: index, now: now) }
         case .expand(let all): egress.announce(all.compactMap { pool[$0] }, to: [peers.states[index].peer], &actions)
         case .violation: actions.append(.fault(.shortIDs, by: peer))
         }

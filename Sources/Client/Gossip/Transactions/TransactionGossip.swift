@@ -126,7 +126,7 @@ package struct TransactionGossip: Sendable {
         guard !hashes.isEmpty else { return }
         rebroadcast?.arm(now: now)
         sweepKnowledge(pool: pool)
-        for hash in hashes { recordArrival(of: hash) }
+        for hash in hashes { peers.recordArrival(of: hash, fetcher) }
         egress.enqueue(hashes, &peers, pool, now: now)
         egress.flush(&peers, pool, &actions, now: now)
     }
@@ -189,7 +189,6 @@ package struct TransactionGossip: Sendable {
     ) -> Bool {
         guard let index = peers.index(of: peer) else { return message.isTransactionGossip }
         sweepKnowledge(pool: pool)
-        peers.forecast.settle(now: now)
         switch message {
         case .transactions(let list): receivedTransactions(list, from: peer, pool: pool, now: now)
         case .newPooledTransactionHashes(let announcements):
