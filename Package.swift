@@ -569,7 +569,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         ),
         tests("NamesTests", "names TestVectors", publicOnly: true),
         tests("OwnChainTests", "own-chain", publicOnly: true),
-        tests("P2PTests", "Testing Logging TestIO"),
+        tests("P2PTests", "Testing Faults Logging TestIO"),
         tests(
             "TechniquesTests",
             """

@@ -5,9 +5,6 @@ extension NodeCore {
     /// Upload statistics, including the traffic that the limits have delayed or dropped.
     package var uploadStatus: UploadStatus { upload.status }
 
-    /// How long after the last input the node's messages may still be on their way, if its links are very slow.
-    package var longestDelivery: Duration { max(.zero, upload.congestion.latestArrival - now) }
-
     /// Sends a message, or queues it until the upload limits allow it.
     mutating func send(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }

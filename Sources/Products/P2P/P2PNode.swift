@@ -23,18 +23,18 @@ public final class P2PNode: Sendable {
     let attempts: Mutex<[NodeID: (count: Int, staysStatic: Bool)]> = Mutex([:])
     /// The nodes that `connect` has reached.
     let formerPeers: Mutex<RecentSet<NodeID>> = Mutex(RecentSet(capacity: 4_096))
-    let drainTimeout: Duration
-    private let stopping: Mutex<Task<Void, Never>?> = Mutex(nil)
+    let delivery: DeliveryWait
+    private let stopping: Mutex<Task<Void, Never>?> = .init(nil)
     private let lastTicket: Atomic<UInt64> = Atomic(0)
     private let handlers: HandlerTasks
 
     var log: MessageLogger { handlers.log }
 
-    private init(_ service: NodeService, name: CapabilityName, handlers: HandlerTasks, drainTimeout: Duration) {
+    private init(_ service: NodeService, name: CapabilityName, handlers: HandlerTasks, delivery: DeliveryWait) {
         self.service = service
         self.name = name
         self.handlers = handlers
-        self.drainTimeout = drainTimeout
+        self.delivery = delivery
     }
 
     // MARK: Lifetime
@@ -98,7 +98,9 @@ public final class P2PNode: Sendable {
             await handlers.drain(until: .now)
             throw .service(error)
         }
-        return P2PNode(service, name: name, handlers: handlers, drainTimeout: settings.drainTimeout.clampedTimeout)
+        return P2PNode(
+            service, name: name, handlers: handlers,
+            delivery: DeliveryWait(timeout: settings.drainTimeout.clampedTimeout))
     }
 
     /// Waits until the peers have received the messages that `send` and `publish` have accepted. Then disconnects from all peers, and
@@ -119,7 +121,7 @@ public final class P2PNode: Sendable {
     }
 
     private func shutDown() async {
-        await awaitDelivery(on: nil)
+        await delivery.run(on: nil, of: self)
         let deadline = ContinuousClock.now + service.configuration.stopTimeout
         await service.stop()
         await handlers.drain(until: deadline)

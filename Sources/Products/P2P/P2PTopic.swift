@@ -49,7 +49,7 @@ public struct P2PTopic<Value: P2PMessage>: AsyncSequence, Sendable {
     public func unsubscribe() async {
         // In its own task, so that a cancelled task can unsubscribe too.
         await Task {
-            await node.awaitDelivery(on: topic)
+            await node.delivery.run(on: topic, of: node)
             reader.close()
             _ = try? await node.perform(.topic(.unsubscribe(topic)))
         }.value

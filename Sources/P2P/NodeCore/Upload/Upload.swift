@@ -39,6 +39,7 @@ struct Upload: Sendable {
 
     var status: UploadStatus {
         var status = counters
+        status.latestArrival = congestion.latestArrival
         status.waitingMessages = backlog.count
         status.waitingBytes = backlog.bytes
         status.waitingRequests = requests.count

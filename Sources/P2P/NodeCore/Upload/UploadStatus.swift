@@ -1,4 +1,5 @@
 package import StarlingDevP2P
+package import StarlingSansIO
 
 /// A node's upload statistics since it started, including the effects of its upload limits.
 package struct UploadStatus: Sendable, Hashable {
@@ -37,6 +38,8 @@ package struct UploadStatus: Sendable, Hashable {
     package let limits: [UploadLimit]
     /// The upload counters of each traffic class, in the order of `UploadClass.allCases`.
     package internal(set) var used: [Use]
+    /// `Congestion.latestArrival`.
+    package internal(set) var latestArrival: Instant = .init(nanoseconds: 0)
     /// The effects of the limits.
     package internal(set) var heldBack = HeldBack()
     /// The number of relayed messages that wait now.

@@ -1,0 +1,41 @@
+import StarlingDevP2P
+import StarlingMessaging
+import StarlingNodeCore
+import StarlingRuntime
+
+/// The wait for accepted messages, before a node stops or leaves a topic.
+struct DeliveryWait: Sendable {
+    /// The least time that peers get, and the interval at which the node decides whether to keep waiting.
+    private static let interval: Duration = .seconds(5)
+
+    let timeout: Duration
+
+    /// Waits until the peers have received the messages of a topic. If `topic` is nil, refuses further messages and waits for all.
+    func run(on topic: Topic?, of node: P2PNode) async {
+        await withTaskGroup(of: Bool.self) { group in
+            group.addTask {
+                if topic == nil { _ = try? await node.perform(.drain) }
+                _ = try? await node.perform(.topic(.flush(topic, timeout: timeout + Self.interval)))
+                return true
+            }
+            group.addTask {
+                await sleepWhileLinksMayBeSlow(of: node)
+                return false
+            }
+            if await group.next() == false { node.log.undelivered() }
+            group.cancelAll()
+        }
+    }
+
+    private func sleepWhileLinksMayBeSlow(of node: P2PNode) async {
+        let end = ContinuousClock.now + timeout
+        for round in 0... {
+            try? await Task.sleep(until: min(end, .now + Self.interval))
+            guard !Task.isCancelled, .now < end,
+                let left = try? await node.service.read({ $0.uploadStatus.latestArrival - NodeClock().now }),
+                left > .seconds(1)
+            else { return }
+            if round == 0 { node.log.delivering(within: min(left, end - .now)) }
+        }
+    }
+}
