@@ -91,6 +91,19 @@ struct MissedForkTests {
         #expect(try (stored.conflict(with: compared, head: head, chain) == nil) == (blobs == 3))
     }
 
+    @Test(arguments: [nil, 40, 0] as [UInt64?]) func aPassedForkWithoutRulesCanOnlyBePostponed(to time: UInt64?) throws
+    {
+        let chain = ChainStore(MemoryStore())
+        var config = ChainConfig(chainID: 7)
+        config.bogotaTime = 20
+        try StoredForks.write(config, to: chain.store)
+        config.bogotaTime = time
+        var head = Header()
+        head.timestamp = 30
+        let stored = try #require(try StoredForks(chain.store))
+        #expect(try (stored.conflict(with: config, head: head, chain) == nil) == (time != 0))
+    }
+
     /// The blocks have the timestamps 10, 20 and 30.
     @Test(
         arguments: [

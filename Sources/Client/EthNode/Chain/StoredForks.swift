@@ -87,10 +87,13 @@ package struct StoredForks {
         for (fields, isTime) in [(ChainConfig.blockForks, false), (ChainConfig.timeForks, true)] {
             let changes =
                 fields
-                // No stored block depends on the rules that Starling lacks.
-                .filter { field in !ChainConfig.unsupportedForks.contains { $0.key == field.key } }
                 .map { Change(key: $0.key, isTime: isTime, old: forks[$0.key], new: config[keyPath: $0.path]) }
                 .filter { $0.old != $0.new && $0.start <= (isTime ? head.timestamp : head.number) }
+                // No stored block has the rules that Starling lacks, so such a fork can be postponed.
+                .filter { change in
+                    change.new ?? .max <= head.timestamp
+                        || !ChainConfig.unsupportedForks.contains { $0.key == change.key }
+                }
             guard let change = changes.min(by: { $0.start < $1.start }) else { continue }
             let was = change.old.map { "with \(change.key) \($0)" } ?? "without it"
             let wanted = change.new.map { "has \(change.key) \($0)" } ?? "has no \(change.key)"
