@@ -39,7 +39,7 @@ package struct ControlClient: Sendable {
     /// Whether a command without `--cluster` may mean the cluster at a socket. A person at a terminal may mean any. A script may be
     /// one of several jobs of a user, so its working directory must contain that of the cluster, or be within it.
     private static func isImplied(_ path: String) -> Bool {
-        guard isatty(STDIN_FILENO) == 0 else { return true }
+        guard !OutputDescriptor(STDIN_FILENO).isScreen else { return true }
         let theirs = process(at: path).flatMap {
             try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\($0)/cwd")
         }
