@@ -1,4 +1,5 @@
 import DequeModule
+import StarlingDevP2P
 import StarlingPrimitives
 import StarlingSansIO
 
