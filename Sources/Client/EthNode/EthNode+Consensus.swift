@@ -48,7 +48,7 @@ extension EthNode {
             node.emit(.blockRejected(number: block.number, hash: block.hash, why: "\(error)"))
         case .headSet(_, nil), .headChosen(nil): headSet(by: requester)
         case .headSet(_, let error?), .headChosen(let error?):
-            if let why = error.reorgRefusal { node.emit(.trustFailed(why)) }
+            if let why = error.lastingRefusal { node.emit(.trustFailed(why)) }
         case .built(let built, _): if let why = built.hindrance { node.emit(.sealingFailed("\(why)")) }
         case .judged, .inserted, .declared: break
         }

@@ -103,8 +103,9 @@ extension StateRecovery {
 }
 
 extension ImportError {
-    /// The cause and the remedy if this error is a refused reorg; nil otherwise.
-    package var reorgRefusal: String? {
+    /// The cause and the remedy if only the operator can let the node follow this block; nil otherwise.
+    package var lastingRefusal: String? {
+        if case .header(.missingRules(let why)) = reason { return why }
         guard case .execution(.stateNotKept(let ancestor)) = reason, ancestor != hash else { return nil }
         return "a reorg that forks at block \(ancestor) is refused, because the blocks needed to compute its state "
             + "are pruned or missing; restore them with 'db import' and restart without --history, or restart with "

@@ -91,6 +91,20 @@ struct MissedForkTests {
         #expect(try (stored.conflict(with: compared, head: head, chain) == nil) == (blobs == 3))
     }
 
+    @Test func aHeaderOfAForkWithoutRulesIsRefusedWithoutBlame() throws {
+        var config = ChainConfig(chainID: 7)
+        config.ubtTime = 20
+        let parent = ChainHead(hash: Header().hash, header: Header(), totalDifficulty: 0)
+        var header = Header()
+        header.parentHash = parent.hash
+        header.number = 1
+        header.timestamp = 20
+        let why = try #require(config.missingRules(at: 20))
+        #expect(throws: ConsensusError.missingRules(why)) {
+            try HeaderRules.checkPossible(header, parent: parent, config: config)
+        }
+    }
+
     @Test(arguments: [nil, 40, 0] as [UInt64?]) func aPassedForkWithoutRulesCanOnlyBePostponed(to time: UInt64?) throws
     {
         let chain = ChainStore(MemoryStore())

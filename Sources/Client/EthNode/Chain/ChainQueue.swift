@@ -213,7 +213,7 @@ struct ChainQueue: Sendable {
             }
         }
         if let number = result.outcome.abandonedFinalized { node.emit(.finalizedBlockAbandoned(number: number)) }
-        if case .download = work, let error = result.outcome.failure?.error, let why = error.reorgRefusal {
+        if case .download = work, let error = result.outcome.failure?.error, let why = error.lastingRefusal {
             node.emit(.blockRejected(number: error.number, hash: error.hash, why: why))
         }
         guard node.configuration.trust == nil, let found = result.outcome.conflict else { return }

@@ -131,7 +131,7 @@ package struct EngineProcedures: Sendable {
         // rewind would undo a finalized block, or if the ancestor's state or body is pruned.
         case .finalized, .execution(.stateNotKept):
             .read { (store) throws(StorageError) in
-                guard try store.isCanonical(hash) else { return .invalidForkchoice(error.reorgRefusal ?? "\(error)") }
+                guard try store.isCanonical(hash) else { return .invalidForkchoice(error.lastingRefusal ?? "\(error)") }
                 return .respond(try hasExecuted(hash, store) ? .valid(hash) : .syncing)
             }
         default: .internalError("\(error)")

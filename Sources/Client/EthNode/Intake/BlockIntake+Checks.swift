@@ -136,7 +136,7 @@ extension BlockIntake {
         _ source: BlockSource, _ header: Header, _ error: ImportError, isHeaderValid: Bool = false,
         _ node: inout ChainContext
     ) {
-        node.emit(.blockRejected(number: error.number, hash: error.hash, why: error.reorgRefusal ?? "\(error)"))
+        node.emit(.blockRejected(number: error.number, hash: error.hash, why: error.lastingRefusal ?? "\(error)"))
         guard case .sender = error.cause else { return source.report(.dropped, of: error.hash, &node) }
         // Honest peers forward a block once its header is valid, so later failures are the fault of its proposer only.
         let isHeader = if case .header = error.reason { !isHeaderValid } else { false }

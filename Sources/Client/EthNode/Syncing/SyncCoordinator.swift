@@ -169,7 +169,7 @@ struct SyncCoordinator: Sendable {
             trustedImport.finish(stretch, newHead: result.outcome.newHead?.number, hasFailed: failure != nil)
         }
         if let error = failure?.error {
-            node.emit(.trustFailed(error.reorgRefusal ?? "the trusted chain can't be followed: \(error)"))
+            node.emit(.trustFailed(error.lastingRefusal ?? "the trusted chain can't be followed: \(error)"))
         }
     }
 

@@ -61,7 +61,7 @@ public struct ImportError: Error, Hashable, Sendable {
         case .block: .sender
         case .header(.brokenRule): .sender
         case .header(.futureBlock(let until)): .clock(until)
-        case .header(.unknownAncestor), .header(.untrusted), .header(.storage): .local
+        case .header(.unknownAncestor), .header(.untrusted), .header(.missingRules), .header(.storage): .local
         case .execution(let error): error.isLocal ? .local : .sender
         }
     }

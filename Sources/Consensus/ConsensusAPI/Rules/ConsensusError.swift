@@ -12,6 +12,8 @@ public enum ConsensusError: Error, Hashable, Sendable {
     case unknownAncestor(Hash32)
     /// The rules can't check seals, and the block isn't on the trusted chain (`FollowRules`). It may be valid.
     case untrusted(Hash32)
+    /// The header belongs to a fork whose rules this version lacks. It may be valid.
+    case missingRules(String)
     /// The records of the rules can't be read or decoded.
     case storage(StorageError)
 }
@@ -24,6 +26,7 @@ extension ConsensusError: CustomStringConvertible {
         case .futureBlock(let until): "the timestamp is in the future (Unix time \(until.unixSeconds))"
         case .unknownAncestor(let hash): "the ancestor \(hash) is unknown"
         case .untrusted(let hash): "\(hash) is not on the trusted chain"
+        case .missingRules(let why): why
         case .storage(let error): "\(error)"
         }
     }

@@ -42,6 +42,7 @@ extension HeaderRules {
         guard header.timestamp >= parent.timestamp else { throw .brokenRule(.timestamp) }
         // Ethereum itself allows all 64 bits, and its tests use them.
         guard header.timestamp <= maxNumber || config.usesEthash else { throw .brokenRule(.timestampRange) }
+        if let why = config.missingRules(at: header.timestamp) { throw .missingRules(why) }
         guard header.gasLimit <= GasRules.maxGasLimit else { throw .brokenRule(.gasLimitRange) }
         try checkGas(header, parent: parent.header, config: config)
         try checkForkFields(header, config: config)

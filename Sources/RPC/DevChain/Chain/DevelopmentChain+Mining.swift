@@ -139,7 +139,8 @@ extension TransactionLog {
 
 extension ChainConfig {
     fileprivate func keepsFork(after head: ChainHead, for count: UInt64, interval: UInt64) -> Bool {
-        fork(number: head.number + count, time: head.timestamp + count * interval)
-            == fork(number: head.number, time: head.timestamp)
+        let end = head.timestamp + count * interval
+        return missingRules(at: end) == nil
+            && fork(number: head.number + count, time: end) == fork(number: head.number, time: head.timestamp)
     }
 }

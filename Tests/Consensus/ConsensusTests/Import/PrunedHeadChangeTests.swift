@@ -68,14 +68,14 @@ struct PrunedHeadChangeTests {
         try node.chain.pruneStates(keeping: 1)
         _ = try node.chain.dropHistory(below: 2, limit: 70)
         let outcome = try reorganize(by: source)
-        #expect(outcome.failure?.error.reorgRefusal?.contains("--sync snap") == true)
+        #expect(outcome.failure?.error.lastingRefusal?.contains("--sync snap") == true)
         try expectNoChange(outcome)
     }
 
     @Test func aReorgToHeadersInThePrunedRangeChangesNothing() throws {
         _ = try node.chain.dropHistory(below: 3, limit: 70)
         let outcome = try reorganize(by: .trustedBlock, hasBodies: false)
-        #expect(outcome.failure?.error.reorgRefusal != nil)
+        #expect(outcome.failure?.error.lastingRefusal != nil)
         try expectNoChange(outcome)
     }
 
