@@ -10,7 +10,7 @@ import StarlingStorage
 ///
 /// Most of the cost of an empty block is in its system calls and in hashing their writes. A run therefore executes its first blocks
 /// only until the request queues (EIP-7002, EIP-7251) have drained, and then its last block. For the blocks in between, it writes the
-/// block hashes (EIP-2935) and the timestamps of the beacon roots (EIP-4788) directly. The roots themselves are all zero here.
+/// block hashes (EIP-2935) and the beacon roots (EIP-4788) directly.
 ///
 /// All writes are committed with the last block. The earlier blocks keep the state root from before the run.
 struct EmptyBlockRun {
@@ -46,16 +46,16 @@ struct EmptyBlockRun {
             let isLast = index == count - 1
             let entries = Self.entries(of: header)
             if isLast {
-                try state.amend(entries.map { AccountChange($0.contract, slots: skipped[$0.contract] ?? [:]) })
+                try state.amend(keeping.map { AccountChange($0, slots: skipped[$0] ?? [:]) })
             }
             if isLast || !isIdle {
                 (outcome, isIdle) = try execute(header, on: &state)
                 header.requestsHash = outcome.requests.map(ExecutionRequests.hash)
                 header.blockAccessListHash = outcome.accessList.map { Keccak256.hash($0) }
                 // A contract keeps no entries before its fork, or if the user has replaced it.
-                keeping = []
-                for entry in entries where try state.slot(entry.slot, of: entry.contract) == entry.value {
-                    keeping.append(entry.contract)
+                keeping = [SystemContracts.blockHashes, SystemContracts.beaconRoots]
+                for entry in entries where try state.slot(entry.slot, of: entry.contract) != entry.value {
+                    keeping.removeAll { $0 == entry.contract }
                 }
             } else {
                 for entry in entries where keeping.contains(entry.contract) {
@@ -72,10 +72,14 @@ struct EmptyBlockRun {
 
     /// What a block's system calls write to the ring buffers.
     private static func entries(of header: Header) -> [(contract: Address, slot: Hash32, value: UInt256)] {
-        func slot(_ position: UInt64) -> Hash32 { UInt256(position % historyWindow).bigEndian }
+        func slot(_ position: UInt64, offset: UInt64 = 0) -> Hash32 {
+            UInt256(position % historyWindow + offset).bigEndian
+        }
+        let root = UInt256(bigEndian: header.parentBeaconBlockRoot ?? .zero)
         return [
             (SystemContracts.blockHashes, slot(header.number - 1), UInt256(bigEndian: header.parentHash)),
             (SystemContracts.beaconRoots, slot(header.timestamp), UInt256(header.timestamp)),
+            (SystemContracts.beaconRoots, slot(header.timestamp, offset: historyWindow), root),
         ]
     }
 
