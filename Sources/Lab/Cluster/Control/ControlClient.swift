@@ -5,7 +5,7 @@ import StarlingFiles
 package struct ControlClient: Sendable {
     private let path: String
 
-    package static var hasClusters: Bool { running().contains { isImplied($0.path) } }
+    package static var hasClusters: Bool { !running().isEmpty }
 
     /// Finds the cluster in `folder`. If `folder` is nil, finds the only running cluster that the caller may mean (`isImplied`).
     package init(folder: String?) throws(ClusterError) {
@@ -43,8 +43,11 @@ package struct ControlClient: Sendable {
         let theirs = process(at: path).flatMap {
             try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\($0)/cwd")
         }
-        let ours = FileManager.default.currentDirectoryPath.split(separator: "/")
-        return theirs.map { zip($0.split(separator: "/"), ours).allSatisfy(==) } ?? false
+        guard let theirs else { return false }
+        // The root directory and a deleted one have no components, and would match every path.
+        let ours = FileManager.default.currentDirectoryPath
+        let pairs = Array(zip(theirs.split(separator: "/"), ours.split(separator: "/")))
+        return theirs == ours || !pairs.isEmpty && pairs.allSatisfy(==)
     }
 
     /// Sends a request and waits for the reply, for at most 10 s.
