@@ -113,7 +113,9 @@ struct GossipPeers: Sendable {
 
 extension GossipPeers {
     /// Returns, for each peer, whether a node that hurries pushes a transaction to it (`PushChoice.likeliest`).
-    mutating func choosePushes(of entry: PoolEntry, _ choice: PushChoice, _ link: Downlink) -> [Bool] {
+    mutating func choosePushes(
+        of entry: PoolEntry, _ choice: PushChoice, _ link: Downlink, congested: Set<ConnectionID>
+    ) -> [Bool] {
         var isDirect: [Bool] = Array(repeating: false, count: states.count)
         let lacking = states.indices.filter { knowledge(of: entry.hash, at: $0) == .unknown }
         let candidates = lacking.filter { !connections[$0].isBrowser }
@@ -123,7 +125,8 @@ extension GossipPeers {
             of: candidates.count + states.count - lacking.count, topic: entry.sender.bytes,
             bytes: entry.transaction.size
         ) { forecast.chance(that: receivers[$0], lacks: entry.hash, guess: $1) }
-        forecast.sent(entry.hash, to: receivers)
+        // The silence of a peer that doesn't read shows nothing.
+        forecast.sent(entry.hash, to: receivers.filter { !congested.contains($0) })
         for index in chosen { isDirect[candidates[index]] = true }
         return isDirect
     }

@@ -104,7 +104,9 @@ struct TransactionEgress: Sendable {
             let extra = extraPushes(of: entry)
             let known = direct[entry.sender].flatMap { $0.extra == extra ? $0.isDirect : nil }
             let isDirect =
-                isHurrying ? peers.choosePushes(of: entry, choice, link) : known ?? choose(among: peers, for: entry)
+                isHurrying
+                ? peers.choosePushes(of: entry, choice, link, congested: congested)
+                : known ?? choose(among: peers, for: entry)
             direct[entry.sender] = (extra, isDirect)
             let mayWait = isBusy && entry.isPushed && availableUploadBytes > 0
             let item = GossipPeer.Outgoing(hash: hash, isNew: true)
