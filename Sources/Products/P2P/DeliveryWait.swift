@@ -10,11 +10,11 @@ struct DeliveryWait: Sendable {
 
     let timeout: Duration
 
-    /// Waits until the peers have received the messages of a topic. If `topic` is nil, refuses further messages and waits for all.
+    /// Refuses further messages, and waits until the peers have received the earlier ones: those of a topic, or all if it is nil.
     func run(on topic: Topic?, of node: P2PNode) async {
         await withTaskGroup(of: Bool.self) { group in
             group.addTask {
-                if topic == nil { _ = try? await node.perform(.drain) }
+                _ = try? await node.perform(topic.map { .topic(.endPublishing($0)) } ?? .drain)
                 _ = try? await node.perform(.topic(.flush(topic, timeout: timeout + Self.interval)))
                 return true
             }
@@ -31,11 +31,17 @@ struct DeliveryWait: Sendable {
         let end = ContinuousClock.now + timeout
         for round in 0... {
             try? await Task.sleep(until: min(end, .now + Self.interval))
-            guard !Task.isCancelled, .now < end,
-                let left = try? await node.service.read({ $0.uploadStatus.latestArrival - NodeClock().now }),
+            guard !Task.isCancelled, .now < end, let left = try? await node.service.read(Self.longestDelivery),
                 left > .seconds(1)
             else { return }
             if round == 0 { node.log.delivering(within: min(left, end - .now)) }
         }
+    }
+
+    /// How much longer the messages to the awaited peers may be on their way.
+    private static func longestDelivery(_ core: NodeCore) -> Duration {
+        let arrivals = core.uploadStatus.latestArrivals
+        let latest = core.host(MessageProtocol.self)?.awaitedPeers.compactMap { arrivals[$0] }.max()
+        return latest.map { $0 - NodeClock().now } ?? .zero
     }
 }

@@ -183,6 +183,20 @@ struct P2PNodeTests {
         }
     }
 
+    @Test func unsubscribingEndsAConcurrentPublisher() async throws {
+        try await withPair { client, server, peer in
+            _ = try await server.subscribe(to: "room", of: Line.self)
+            let room = try await client.subscribe(to: "room", of: Line.self)
+            _ = try await peer.request(Add(left: 0, right: 0))
+            try await room.publish(Line(text: "first"))
+            let leaving = Task { await room.unsubscribe() }
+            await #expect(throws: MessageError.unsubscribed) {
+                while true { try await room.publish(Line(text: String(repeating: "more", count: 100))) }
+            }
+            await leaving.value
+        }
+    }
+
     @Test func aSilentPeerDelaysAStopOnlyUntilTheTimeout() async throws {
         var late = LinkFault.sound
         late.delay = 600

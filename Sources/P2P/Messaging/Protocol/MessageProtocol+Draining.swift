@@ -1,7 +1,7 @@
-import StarlingDevP2P
+package import StarlingDevP2P
 import StarlingSansIO
 
-/// The wait of a stopping node until its peers have received its one-way messages.
+/// The wait of a stopping node until its peers have received its one-way messages and responses.
 struct Drain: Sendable {
     let ticket: UInt64
     /// The peers that have neither responded nor left.
@@ -11,11 +11,16 @@ struct Drain: Sendable {
 // A request follows the earlier messages on their connection, and one without a handler is refused at once. So its response
 // confirms that they have arrived, over any transport or relay.
 extension MessageProtocol {
-    /// Refuses further messages, and asks each peer that may lack some for a confirmation.
+    /// The peers that a drain, or else a flush of topics, waits for.
+    package var awaitedPeers: Set<ConnectionID> {
+        drain.flatMap { $0.awaited.isEmpty ? nil : $0.awaited } ?? Set(topics.awaitedNeighbours.map(\.connection))
+    }
+
+    /// Refuses further messages, and asks each peer for a confirmation.
     mutating func beginDrain(_ ticket: UInt64, _ node: inout Context) {
         let waiting = pending.tickets { $0.sendsMessage }
         for ticket in waiting { pending.fail(ticket, .stopped, &node) }
-        let peers = node.peers.filter { sessions[$0.connection]?.mayLackMessages ?? false }
+        let peers = node.peers.filter(isEstablished)
         let probe = Envelope(name: "", value: EncodedValue(values: [], shape: []))
         node.broadcast(MessageFrame(.request(id: ticket, probe)), to: peers)
         drain = Drain(ticket: ticket, awaited: Set(peers.map(\.connection)))

@@ -45,9 +45,6 @@ struct PeerSession: Sendable {
     /// Whether both sides have sent their first Credit.
     var isEstablished: Bool { hasPeerOpened && opensAt == nil }
 
-    /// Whether the peer has yet to return the credit of some one-way messages.
-    var mayLackMessages: Bool { isEstablished && sendCredit < Self.window }
-
     /// Returns a message's wire form.
     ///
     /// - Throws: `coding` if the peer couldn't distinguish it from another type.

@@ -4,6 +4,8 @@ package import StarlingEthCrypto
 /// An application's operation on a typed topic.
 package enum TopicOperation: Sendable {
     case subscribe(TopicOptions)
+    /// Refuses further messages, so that a `flush` before `unsubscribe` can complete.
+    case endPublishing(Topic)
     case unsubscribe(Topic)
     case publish(EncodedValue, on: Topic, timeout: Duration)
     /// Completes with at least one message, and at most `limit`.

@@ -14,6 +14,7 @@ struct TypedTopics: Sendable {
         var neighbours: [Peer] = []
         /// The topic's flow control state; nil until the node has confirmed the last subscribe or publish.
         var flow: TopicFlow?
+        var mayPublish: Bool = true
         // The tickets of waiting operations.
         var subscriber: UInt64?
         var publishers: Deque<UInt64> = []
@@ -32,6 +33,7 @@ struct TypedTopics: Sendable {
             }
             if flow != nil, let ticket = subscriber.take() { pending.succeed(ticket, .init(), &node) }
             while let ticket = publishers.first {
+                if !mayPublish { pending.fail(ticket, .unsubscribed, &node) }
                 if case .topic(.publish(let value, _, _)) = pending[ticket] {
                     guard flow == .idle || flow == .sending else { return }
                     flow = nil
@@ -53,6 +55,9 @@ struct TypedTopics: Sendable {
     /// The messages that were dropped unread.
     private(set) var droppedCount: UInt64 = 0
 
+    /// The neighbours on the topics whose messages haven't all been acknowledged.
+    var awaitedNeighbours: [Peer] { subscriptions.values.filter { $0.flow != .idle }.flatMap(\.neighbours) }
+
     mutating func perform(
         _ operation: TopicOperation, ticket: UInt64, application: CapabilityName, _ pending: inout PendingOperations,
         _ node: inout Context
@@ -72,6 +77,10 @@ struct TypedTopics: Sendable {
             if !topic.bytes.starts(with: Self.sharedPrefix.utf8) { topic.scope = application.name }
             subscriptions[topic] = Subscription(topic: topic, options: options, subscriber: ticket)
             node.subscribe(to: topic)
+        case .endPublishing(let topic):
+            subscriptions[topic]?.mayPublish = false
+            subscriptions[topic]?.advance(&pending, &node)
+            pending.succeed(ticket, .init(), &node)
         case .unsubscribe(let topic):
             end(topic, with: .unsubscribed, &pending, &node)
             pending.succeed(ticket, .init(), &node)
@@ -99,7 +108,7 @@ struct TypedTopics: Sendable {
         case .nextMessages(let topic, _): subscriptions[topic]?.messageReaders.removeAll { $0 == ticket }
         case .nextEvent(let topic): subscriptions[topic]?.eventReaders.removeAll { $0 == ticket }
         case .flush: flushes.removeAll { $0.ticket == ticket }
-        case .subscribe, .unsubscribe, .publish, .neighbours, .unread: break
+        case .subscribe, .endPublishing, .unsubscribe, .publish, .neighbours, .unread: break
         }
     }
 

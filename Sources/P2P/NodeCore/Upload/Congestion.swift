@@ -11,8 +11,8 @@ struct Congestion: Sendable {
     /// The time of a byte at the lowest rate at which a connection stays open: 64 KiB in 20 s.
     private static let slowestByteNanoseconds: Int = 305_176
 
-    /// When all that was sent has arrived at the latest, on links of that rate. It is at most a day away.
-    private(set) var latestArrival: Instant = .init(nanoseconds: 0)
+    /// When all that was sent to each connection has arrived at the latest, on a link of that rate.
+    private(set) var latestArrivals: [ConnectionID: Instant] = [:]
     private var deferredJobs: [ConnectionID: [(host: HostID, job: ServingJob)]] = [:]
     private var unsent: [ConnectionID: Int] = [:]
     /// The connections whose peers read more slowly than this node sends.
@@ -22,10 +22,16 @@ struct Congestion: Sendable {
 
     /// Counts bytes that were passed to a connection.
     mutating func sent(_ bytes: Int, to connection: ConnectionID, now: Instant) {
-        let start = min(max(latestArrival, now), now + .seconds(86_400))
-        latestArrival = start + .nanoseconds(bytes * Self.slowestByteNanoseconds)
-        unsent[connection, default: 0] += bytes
-        if unsent[connection, default: 0] >= ConnectionLimits.congestedBytes { congested.insert(connection) }
+        func postpone(_ arrival: inout Instant) {
+            // The limit prevents an overflow.
+            arrival = min(max(arrival, now), now + .seconds(86_400)) + .nanoseconds(bytes * Self.slowestByteNanoseconds)
+        }
+        func isCongested(_ unsent: inout Int) -> Bool {
+            unsent += bytes
+            return unsent >= ConnectionLimits.congestedBytes
+        }
+        postpone(&latestArrivals[connection, default: now])
+        if isCongested(&unsent[connection, default: 0]) { congested.insert(connection) }
     }
 
     /// Counts bytes that a connection has written, and returns the deferred jobs that may run now.
@@ -59,6 +65,7 @@ struct Congestion: Sendable {
 
     mutating func remove(_ connection: ConnectionID) {
         unsent[connection] = nil
+        latestArrivals[connection] = nil
         deferredJobs[connection] = nil
         congested.remove(connection)
         waiting.removeAll { $0.connection == connection }

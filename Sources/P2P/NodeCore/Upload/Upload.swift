@@ -39,7 +39,7 @@ struct Upload: Sendable {
 
     var status: UploadStatus {
         var status = counters
-        status.latestArrival = congestion.latestArrival
+        status.latestArrivals = congestion.latestArrivals
         status.waitingMessages = backlog.count
         status.waitingBytes = backlog.bytes
         status.waitingRequests = requests.count

@@ -38,8 +38,8 @@ package struct UploadStatus: Sendable, Hashable {
     package let limits: [UploadLimit]
     /// The upload counters of each traffic class, in the order of `UploadClass.allCases`.
     package internal(set) var used: [Use]
-    /// `Congestion.latestArrival`.
-    package internal(set) var latestArrival: Instant = .init(nanoseconds: 0)
+    /// `Congestion.latestArrivals`.
+    package internal(set) var latestArrivals: [ConnectionID: Instant] = [:]
     /// The effects of the limits.
     package internal(set) var heldBack = HeldBack()
     /// The number of relayed messages that wait now.
