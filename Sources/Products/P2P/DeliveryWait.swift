@@ -41,7 +41,9 @@ struct DeliveryWait: Sendable {
     /// How much longer the messages to the awaited peers may be on their way.
     private static func longestDelivery(_ core: NodeCore) -> Duration {
         let arrivals = core.uploadStatus.latestArrivals
-        let latest = core.host(MessageProtocol.self)?.awaitedPeers.compactMap { arrivals[$0] }.max()
+        let latest = core.host(CapabilityHost<MessageProtocol>.self)?.capability.awaitedPeers.compactMap {
+            arrivals[$0]
+        }.max()
         return latest.map { $0 - NodeClock().now } ?? .zero
     }
 }
