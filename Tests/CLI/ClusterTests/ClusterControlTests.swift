@@ -145,6 +145,11 @@ struct ClusterControlTests {
         try await cluster.run { false }
     }
 
+    @Test func aScriptMeansOnlyAClusterOfItsOwnWorkspace() {
+        let directories = ["/jobs/a", "/jobs/a/tests", "/jobs", "/jobs/ab", "/jobs/b", "/", ""]
+        #expect(directories.filter { ControlClient.areRelated("/jobs/a", $0) } == Array(directories[..<3]))
+    }
+
     @Test func noClusterIsSaid() {
         #expect { try ControlClient(folder: "/nowhere") } throws: {
             "\($0)".contains("no cluster is running in /nowhere")

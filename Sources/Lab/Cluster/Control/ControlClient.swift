@@ -43,11 +43,13 @@ package struct ControlClient: Sendable {
         let theirs = process(at: path).flatMap {
             try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\($0)/cwd")
         }
-        guard let theirs else { return false }
-        // The root directory and a deleted one have no components, and would match every path.
-        let ours = FileManager.default.currentDirectoryPath
-        let pairs = Array(zip(theirs.split(separator: "/"), ours.split(separator: "/")))
-        return theirs == ours || !pairs.isEmpty && pairs.allSatisfy(==)
+        return theirs.map { areRelated($0, FileManager.default.currentDirectoryPath) } ?? false
+    }
+
+    /// Whether one directory contains the other. The root directory and a deleted one, whose path is empty, match only themselves.
+    static func areRelated(_ one: String, _ other: String) -> Bool {
+        let pairs = Array(zip(one.split(separator: "/"), other.split(separator: "/")))
+        return one == other || !pairs.isEmpty && pairs.allSatisfy(==)
     }
 
     /// Sends a request and waits for the reply, for at most 10 s.
