@@ -80,9 +80,9 @@ struct SystemCallTests {
     func aForkWithoutRulesHaltsTheChain(key: String, time: UInt64) throws {
         var net = try Self.devnet(at: .osaka)
         net.config[keyPath: try #require(ChainConfig.timeForks.first { $0.key == key }).path] = time
-        let result = Result { try Self.execute(&net, by: CallRecorder()) }
-        guard time == 1 else { return #expect(throws: Never.self) { try result.get() } }
-        #expect { try result.get() } throws: { "\($0)".contains("has reached \(key)") }
+        var failure = ""
+        do { _ = try Self.execute(&net, by: CallRecorder()) } catch { failure = "\(error)" }
+        #expect(time == 1 ? failure.contains("has reached \(key)") : failure.isEmpty)
     }
 
     /// Besu's `MainnetProtocolSpecs`. Such a chain stood still, because the contracts are rarely there.

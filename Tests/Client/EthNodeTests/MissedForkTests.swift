@@ -1,4 +1,5 @@
 import StarlingBlocks
+import StarlingConsensusAPI
 import StarlingDevP2P
 import StarlingEthCrypto
 import StarlingKeyValue
