@@ -254,7 +254,7 @@ let rpc = layer(
         module(
             "DevChain",
             """
-            Primitives KeyValue EthCrypto Runtime Blocks Storage Execution Engines Gossip EthNode EthRuntime JSONRPC \
+            LibC Primitives KeyValue EthCrypto Runtime Blocks Storage Execution Engines Gossip EthNode EthRuntime JSONRPC \
             EthRPC DequeModule
             """),
         module(

@@ -3,6 +3,7 @@ import StarlingEngines
 import StarlingEthNode
 package import StarlingExecution
 import StarlingJSONRPC
+import StarlingLibC
 import StarlingStorage
 
 private enum MiningLimits {
@@ -99,6 +100,8 @@ extension DevelopmentChain {
             }
             try await mineBlock(try await node.candidates(), allowsEmpty: true)
         }
+        // Each worker thread would keep the memory of its largest run.
+        if count >= MiningLimits.runLengths.upperBound { releaseFreeMemory() }
         try await automine()
     }
 
