@@ -225,6 +225,6 @@ struct EthServingTests {
 extension Stage {
     /// Makes the node believe that a megabyte waits for a peer.
     fileprivate mutating func congest(_ number: Int) {
-        nodes[0].upload.congestion.sent(ConnectionLimits.congestedBytes, to: Self.connection(number))
+        nodes[0].upload.congestion.sent(ConnectionLimits.congestedBytes, to: Self.connection(number), now: now)
     }
 }
