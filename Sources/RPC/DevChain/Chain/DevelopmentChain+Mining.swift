@@ -12,6 +12,12 @@ private enum MiningLimits {
     /// The allowed lengths of an `EmptyBlockRun`. Fewer blocks are mined one by one. More are split into several runs,
     /// which bounds the state held in memory.
     static let runLengths: ClosedRange<UInt64> = 16...512
+
+    static func check(_ count: UInt64) throws(RPCError) {
+        guard count <= maxBlocks else {
+            throw .failed("\(count) blocks exceed the limit of \(maxBlocks) for one call")
+        }
+    }
 }
 
 // Automine, interval mining, and mining on request.
@@ -70,9 +76,7 @@ extension DevelopmentChain {
     func mine(
         _ count: UInt64 = 1, interval: UInt64? = nil, at timestamp: UInt64? = nil, delaysFirst: Bool = false
     ) async throws(RPCError) {
-        guard count <= MiningLimits.maxBlocks else {
-            throw .failed("\(count) blocks exceed the limit of \(MiningLimits.maxBlocks) for one call")
-        }
+        try MiningLimits.check(count)
         await lock()
         defer { unlock() }
         guard count > 0 else { return }
