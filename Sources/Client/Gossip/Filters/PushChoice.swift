@@ -51,7 +51,7 @@ struct PushChoice: Sendable {
         let near = Int(Double(root * roundTrips.count) / Double(count) + .random(in: 0..<1, using: &random))
         let bar = 1.05 / Double(count).squareRoot()
         var order = roundTrips.indices.shuffled(using: &random).sorted { roundTrips[$0] < roundTrips[$1] }
-            .enumerated().map { (index: $1, chance: chance($1, $0 < near ? 2 * bar : bar / 2)) }
+            .enumerated().map { (index: $1, chance: chance($1, $0 < near ? 2 * bar : 0.65 * bar)) }
         order.sort { $0.chance > $1.chance }
         let least = bar * Double(bytes) / Double(bytes + Self.requestBytes)
         let pushes = min(order.count { $0.chance > least }, root * 3 / 2)
@@ -61,8 +61,8 @@ struct PushChoice: Sendable {
         return order.prefix(pushes).map(\.index)
     }
 
-    /// About the size of a request on the wire, which a push saves.
-    private static let requestBytes: Int = 150
+    /// The size of a request's frame, which a push saves.
+    private static let requestBytes: Int = 80
 
     /// Returns a keyed hash of a peer's ID, independent of any topic.
     func rank(of id: NodeID) -> UInt64 { hash.hash([2], localID, id.bytes) }
