@@ -132,7 +132,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         inbox.peerLeft(peer, unreadBytes: session.unreadBytes)
         server.peerLeft(peer, &node)
         streams.peerLeft(peer, &pending, &node)
-        endDrain(of: peer, &node)
+        endDrain(of: peer, mayLackMessages: session.sendCredit < PeerSession.window, &node)
     }
 
     public mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {

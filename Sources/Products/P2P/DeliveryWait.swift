@@ -14,9 +14,14 @@ struct DeliveryWait: Sendable {
     func run(on topic: Topic?, of node: P2PNode) async {
         await withTaskGroup(of: Bool.self) { group in
             group.addTask {
-                _ = try? await node.perform(topic.map { .topic(.endPublishing($0)) } ?? .drain)
+                var isConfirmed = true
+                do throws(MessageError) {
+                    _ = try await node.perform(topic.map { .topic(.endPublishing($0)) } ?? .drain)
+                } catch {
+                    isConfirmed = error != .disconnected
+                }
                 _ = try? await node.perform(.topic(.flush(topic, timeout: timeout + Self.interval)))
-                return true
+                return isConfirmed
             }
             group.addTask {
                 await sleepWhileLinksMayBeSlow(of: node)

@@ -41,7 +41,7 @@ final class MessageLogger: Sendable {
 
     func undelivered() {
         logger.warning(
-            "a peer didn't confirm the last messages in time, and may lack them: it is unreachable, or drainTimeout is too short"
+            "a peer didn't confirm the last messages, and may lack them: it has left or is unreachable, or drainTimeout is too short"
         )
     }
 

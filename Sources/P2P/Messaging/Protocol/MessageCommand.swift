@@ -22,7 +22,8 @@ public struct MessageCommand: Sendable {
         /// Reports the result of the handler whose number is this command's ticket. It has no reply.
         case handlerFinished(HandlerResult)
         case topic(TopicOperation)
-        /// Refuses further messages, and completes when each peer has received the earlier one-way messages or has left.
+        /// Refuses further messages, and completes when each peer has received the earlier ones or has left. It then fails
+        /// with `disconnected` if one that has left may lack some.
         case drain
         /// Fails the pending operation that has this command's ticket.
         case cancel

@@ -6,6 +6,8 @@ struct Drain: Sendable {
     let ticket: UInt64
     /// The peers that have neither responded nor left.
     var awaited: Set<ConnectionID>
+    /// Whether a peer that was sent one-way messages has left without a response.
+    var hasLostPeer: Bool = false
 }
 
 // A request follows the earlier messages on their connection, and one without a handler is refused at once. So its response
@@ -28,8 +30,13 @@ extension MessageProtocol {
     }
 
     /// Stops waiting for a peer that has responded or left.
-    mutating func endDrain(of peer: Peer, _ node: inout Context) {
-        guard drain?.awaited.remove(peer.connection) != nil, let drain, drain.awaited.isEmpty else { return }
+    ///
+    /// - Parameter mayLackMessages: whether it has left while it owed credit for one-way messages.
+    mutating func endDrain(of peer: Peer, mayLackMessages: Bool = false, _ node: inout Context) {
+        guard drain?.awaited.remove(peer.connection) != nil else { return }
+        if mayLackMessages { drain?.hasLostPeer = true }
+        guard let drain, drain.awaited.isEmpty else { return }
+        if drain.hasLostPeer { return pending.fail(drain.ticket, .disconnected, &node) }
         pending.succeed(drain.ticket, .init(), &node)
     }
 }
