@@ -68,7 +68,7 @@ extension ChainJob {
         do throws(BuildError) {
             return try builder.build(on: parent, transactions: plan.transactions, draft: draft)
         } catch {
-            throw .refused("no block was mined: \(error)")
+            throw .refused("block \(parent.number + 1) wasn't mined: \(error)")
         }
     }
 
