@@ -1,4 +1,5 @@
 import Foundation
+import Logging
 import StarlingFaults
 import StarlingP2P
 import StarlingTestIO
@@ -145,11 +146,14 @@ struct P2PNodeTests {
 
     /// Runs two nodes with a link on which the client's bytes have this fault from the call of `impair` on.
     private func withFaultyPair(
-        _ fault: LinkFault, drainTimeout: Duration = .seconds(600),
+        _ fault: LinkFault, drainTimeout: Duration = .seconds(600), lines: MessageLogTests.Lines = .init(),
         _ body: (_ client: P2PNode, _ server: P2PNode, RemotePeer, _ impair: () -> Void) async throws -> Void
     ) async throws {
         let board = FaultBoard()
-        var settings = P2PSettings(host: "127.0.0.1") { $0.faults = board }
+        var settings = P2PSettings(host: "127.0.0.1") {
+            $0.faults = board
+            $0.logger = Logger(label: "client") { _ in MessageLogTests.Recorder(lines: lines) }
+        }
         settings.drainTimeout = drainTimeout
         try await withPair(settings: settings) { client, server, peer in
             var faults = ProcessFaults()
@@ -197,19 +201,25 @@ struct P2PNodeTests {
         }
     }
 
-    @Test func aSilentPeerDelaysAStopOnlyUntilTheTimeout() async throws {
+    @Test(arguments: [false, true]) func aStopRefusesMessagesAndWarnsOfUnconfirmedOnes(isPeerLeaving: Bool) async throws
+    {
         var late = LinkFault.sound
         late.delay = 600
-        try await withFaultyPair(late, drainTimeout: .seconds(1)) { client, server, peer, impair in
+        let lines = MessageLogTests.Lines()
+        try await withFaultyPair(late, drainTimeout: .seconds(isPeerLeaving ? 600 : 1), lines: lines) {
+            client, server, peer, impair in
+            let reverse = try #require(await server.peers.first)
             impair()
-            let stop = Task {
-                try await peer.send(Line(text: "lost"))
-                await client.stop()
-            }
+            // This size makes the node wait for longer than the test may take.
+            try await peer.send(
+                Line(text: Data((0..<700_000).map { _ in UInt8.random(in: 0...255) }).base64EncodedString()))
+            let stop = Task { await client.stop() }
             await #expect(throws: MessageError.stopped) {
                 while true { try await peer.send(Line(text: "late")) }
             }
-            try await stop.value
+            if isPeerLeaving { await reverse.disconnect() }
+            await stop.value
+            #expect(lines.all.withLock { $0.count { $0.contains("didn't confirm") } } == 1)
         }
     }
 
