@@ -3,6 +3,7 @@ import Logging
 import StarlingFaults
 import StarlingP2P
 import StarlingTestIO
+import Synchronization
 import Testing
 
 @Suite("P2PNode on sockets", .serialized, .timeLimit(.minutes(2)))
