@@ -122,7 +122,8 @@ struct SimulatedProgramTests {
     @Test func aProgramThatNeverRestsIsGivenUp() throws {
         let program = try ExampleProgram(
             methods: """
-                def on_started(self, *_): self.send("a", quotes=["0x00"])
+                def on_started(self, *_):
+                    if self.account == self.validators[0]: self.send("a", quotes=["0x00"])
                 def on_failed(self, *_): self.on_started()
                 """)
         let simulation = try network([LockstepPlugin(path: program.path)])
