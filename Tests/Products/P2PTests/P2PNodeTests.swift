@@ -188,16 +188,23 @@ struct P2PNodeTests {
         }
     }
 
-    @Test func unsubscribingEndsAConcurrentPublisher() async throws {
-        try await withPair { client, server, peer in
+    @Test func unsubscribingRefusesMessagesWhileItWaits() async throws {
+        var late = LinkFault.sound
+        late.delay = 600
+        let lines = MessageLogTests.Lines()
+        try await withFaultyPair(late, lines: lines) { client, server, peer, impair in
             _ = try await server.subscribe(to: "room", of: Line.self)
             let room = try await client.subscribe(to: "room", of: Line.self)
             _ = try await peer.request(Add(left: 0, right: 0))
+            impair()
             try await room.publish(Line(text: "first"))
             let leaving = Task { await room.unsubscribe() }
             await #expect(throws: MessageError.unsubscribed) {
-                while true { try await room.publish(Line(text: String(repeating: "more", count: 100))) }
+                while true { try await room.publish(Line(text: "more")) }
             }
+            let peers = try await client.peers
+            #expect(lines.all.withLock { $0.isEmpty } && peers.count == 1, "the wait hasn't ended")
+            try await server.peers.first?.disconnect()
             await leaving.value
         }
     }
