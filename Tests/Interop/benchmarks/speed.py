@@ -364,7 +364,10 @@ class Comparison:
         yield from self.network.figures()
 
     def drawn(self) -> Iterator[Figure]:
-        """Propagation with sizes, degrees and graphs that differ in each run. They aren't saved."""
+        """Propagation with sizes, degrees and graphs that differ in each run. They aren't saved.
+
+        Transactions that overlap in a dense graph saturate a machine with two cores, which then sets the 95th percentile.
+        """
         sizes, seed = self.sizes, int(os.environ.get("TEST_STARLING_SEED") or random.getrandbits(32))
         progress(f"drawing cases with TEST_STARLING_SEED={seed}")
         cases = propagation.drawn_cases(seed, 6)
