@@ -22,16 +22,11 @@ struct Congestion: Sendable {
 
     /// Counts bytes that were passed to a connection.
     mutating func sent(_ bytes: Int, to connection: ConnectionID, now: Instant) {
-        func postpone(_ arrival: inout Instant) {
-            // The limit prevents an overflow.
-            arrival = min(max(arrival, now), now + .seconds(86_400)) + .nanoseconds(bytes * Self.slowestByteNanoseconds)
-        }
-        func isCongested(_ unsent: inout Int) -> Bool {
-            unsent += bytes
-            return unsent >= ConnectionLimits.congestedBytes
-        }
-        postpone(&latestArrivals[connection, default: now])
-        if isCongested(&unsent[connection, default: 0]) { congested.insert(connection) }
+        // The limit prevents an overflow.
+        let start = min(max(latestArrivals[connection] ?? now, now), now + .seconds(86_400))
+        latestArrivals[connection] = start + .nanoseconds(bytes * Self.slowestByteNanoseconds)
+        unsent[connection, default: 0] += bytes
+        if unsent[connection, default: 0] >= ConnectionLimits.congestedBytes { congested.insert(connection) }
     }
 
     /// Counts bytes that a connection has written, and returns the deferred jobs that may run now.
