@@ -179,12 +179,9 @@ struct P2PNodeTests {
             let stop = Task { await client.stop() }
             stop.cancel()
             await stop.value
-            let received = Task {
-                await (isPublished ? heard.makeAsyncIterator().next() : server.messages(of: Line.self).next())?.value
-            }
-            try await Task.sleep(for: .milliseconds(500))
-            await server.stop()
-            #expect(await received.value?.text == text)
+            let received =
+                await (isPublished ? heard.makeAsyncIterator().next() : server.messages(of: Line.self).next())
+            #expect(received?.value.text == text)
         }
     }
 
