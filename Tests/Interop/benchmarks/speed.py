@@ -366,7 +366,7 @@ class Comparison:
     def drawn(self) -> Iterator[Figure]:
         """Propagation with sizes, degrees and graphs that differ in each run. They aren't saved.
 
-        Transactions that overlap in a dense graph saturate a machine with two cores, which then sets the 95th percentile.
+        Transactions that overlap in a dense graph saturate a machine with two cores, which raises the 95th percentile.
         """
         sizes, seed = self.sizes, int(os.environ.get("TEST_STARLING_SEED") or random.getrandbits(32))
         progress(f"drawing cases with TEST_STARLING_SEED={seed}")

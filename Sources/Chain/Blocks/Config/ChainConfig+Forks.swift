@@ -24,7 +24,7 @@ extension ChainConfig {
     package static let unsupportedForks: [ForkField] = [("bogotaTime", \.bogotaTime), ("ubtTime", \.ubtTime)]
 
     /// Why no block with this timestamp can be executed; nil if it can. A fork at time 0 is ignored: it changes no fork ID, and
-    /// go-ethereum's development genesis has always listed its newest fork that way, even before that had any rules.
+    /// go-ethereum's development genesis lists Bogota that way.
     package func missingRules(at time: UInt64) -> String? {
         guard bogotaTime != nil || ubtTime != nil else { return nil }
         let fork = Self.unsupportedForks.first { self[keyPath: $0.path].map { $0 > 0 && $0 <= time } ?? false }

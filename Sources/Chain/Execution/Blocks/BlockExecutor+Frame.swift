@@ -6,7 +6,7 @@ extension BlockExecutor {
     /// Applies the changes that precede a block's transactions: the DAO fork (EIP-779), and the system calls that store
     /// the parent beacon block root (EIP-4788) and the parent hash (EIP-2935).
     ///
-    /// - Throws: `unsupportedFork`; `executorFailed` from a fork on whose rules Starling lacks; the errors of `callAsSystem`.
+    /// - Throws: `unsupportedFork`; `executorFailed` if Starling lacks the fork's rules; the errors of `callAsSystem`.
     public func begin(
         on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) {

@@ -70,7 +70,7 @@ struct EmptyBlockRun {
         }
     }
 
-    /// What a block's system calls write to the ring buffers.
+    /// The ring buffer entries that a block's system calls write.
     private static func entries(of header: Header) -> [(contract: Address, slot: Hash32, value: UInt256)] {
         func slot(_ position: UInt64, offset: UInt64 = 0) -> Hash32 {
             UInt256(position % historyWindow + offset).bigEndian

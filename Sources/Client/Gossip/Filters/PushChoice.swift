@@ -35,8 +35,8 @@ struct PushChoice: Sendable {
     /// The indices of the chosen peers among those that haven't offered a transaction: the ones that probably still lack it when a
     /// push arrives. For a sixth of the topics one is random, so that some peers can't keep the pushes from the others.
     ///
-    /// With more peers, a lower chance suffices, because the square root allows more pushes. So it does for a small
-    /// transaction, which costs little more than its announcement. One that no peer has yet goes to all.
+    /// The threshold falls with more peers, and for a small transaction, which costs little more than its announcement.
+    /// A transaction that no peer has yet goes to all.
     ///
     /// - Parameter roundTrips: those of the candidates. Without evidence, the nearest ones are chosen.
     /// - Parameter count: the number of all peers.

@@ -41,7 +41,7 @@ package struct TransactionGossip: Sendable {
         egress.link = node.downlink
     }
 
-    /// Whether the node spends bytes to save time. It then learns from peers' copies and announcements of what it has just sent.
+    /// Whether the node spends bytes to save time. It then learns from the duplicates that peers send (`LackForecast`).
     package var isHurrying: Bool { egress.hurries(peers) }
 
     /// The part of `Downlink.budget` that pending requests take.

@@ -113,7 +113,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         broadcast(message, to: receivers, gossipKeys: [], mustArrive: true)
     }
 
-    /// Sends a message, with these properties of an `OutboundMessage`.
+    /// Sends a message. The last three parameters set the properties of its `OutboundMessage`.
     @inlinable
     package mutating func broadcast(
         _ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64], keepsDuplicates: Bool = false,
